@@ -22,7 +22,7 @@ interface Stage {
   /** Why it cannot run on this machine; undefined if it can. */
   readonly hindrance?: () => string | undefined;
   /** Runs together with the stage before it, because it uses little of the processors. */
-  readonly isBeside?: true;
+  readonly isBeside?: boolean;
   readonly run: () => Promise<Tally>;
 }
 
@@ -174,6 +174,12 @@ const STAGES: readonly Stage[] = [
     run: () => program('scripts/build.sh', []),
   },
   {
+    name: 'depot',
+    what: 'filling the depot (long the first time)',
+    hindrance: noLab,
+    run: () => program(bin('tsx'), ['test/depot/fill.ts', ...depotContents()]),
+  },
+  {
     name: 'unit',
     what: 'unit, property and golden tests',
     // Some unit tests only wait, so one more file runs than there are processors.
@@ -189,14 +195,10 @@ const STAGES: readonly Stage[] = [
     run: () => vitest(['transport'], 2 * availableParallelism(), inCi),
   },
   {
-    name: 'depot',
-    what: 'filling the depot (long the first time)',
-    hindrance: noLab,
-    run: () => program(bin('tsx'), ['test/depot/fill.ts', ...depotContents()]),
-  },
-  {
     name: 'lab',
     what: 'real hosts and real clusters',
+    // A single cluster leaves the processors idle for much of its time.
+    isBeside: !inCi && words.length === 0,
     hindrance: noLab,
     run: () =>
       labFiles === undefined
@@ -259,8 +261,8 @@ async function main(): Promise<number> {
   });
   for (const [i, stage] of able.entries()) {
     if (stage.isBeside === true && i > 0) continue;
-    const [, next] = able.slice(i);
-    await Promise.all([stage, ...(next?.isBeside === true ? [next] : [])].map(carryOut));
+    const end = able.findIndex((later, k) => k > i && later.isBeside !== true);
+    await Promise.all(able.slice(i, end === -1 ? undefined : end).map(carryOut));
   }
   if (left.length > 0) {
     console.log(

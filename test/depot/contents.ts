@@ -3,6 +3,7 @@ import { crun } from './crun.ts';
 import { debian, debianForHosts } from './debian.ts';
 import { etcdImage } from './etcdImage.ts';
 import type { ImageParts } from './image.ts';
+import { networkPoliciesImage } from './networkPolicies.ts';
 import { agnhostImage, flannelImages, pauseImages } from './images.ts';
 import { kubernetesImages } from './kubernetesImages.ts';
 import { nginxImage } from './nginxImage.ts';
@@ -129,6 +130,7 @@ export function contentsFor(
       pauseImages(common.pause, first),
       agnhostImage(common.agnhost, first),
       flannelImages(`v${common.flannel}`, `v${common.flannelPlugin}`, first),
+      networkPoliciesImage(shared.debian),
       nginxImage(common.nginx, first),
       ...(chosen.some(({ etcd }) => etcd.startsWith('3.7.')) ? [etcdBefore37(shared.debian, one)] : []),
     ],

@@ -37,6 +37,8 @@ export interface Source {
   readonly into: string;
   /** Lines that contain one of these texts are removed. */
   readonly without: readonly string[];
+  /** Texts that are replaced, each with its replacement. */
+  readonly instead?: Readonly<Record<string, string>>;
 }
 
 /** The environment of every `go` command here. The flags are the same everywhere, so that all builds share one cache. */
@@ -76,7 +78,11 @@ export async function putSources(module: GoModule, folder: string): Promise<void
     for (const name of names.filter((n) => n.endsWith('.go') && !n.endsWith('_test.go'))) {
       const lines = (await readFile(join(from, name), 'utf8')).split('\n');
       const kept = lines.filter((line) => !source.without.some((text) => line.includes(text)));
-      await writeFile(join(into, name), kept.join('\n'));
+      const text = Object.entries(source.instead ?? {}).reduce(
+        (whole, [old, replacement]) => whole.replaceAll(old, replacement),
+        kept.join('\n'),
+      );
+      await writeFile(join(into, name), text);
     }
   }
 }

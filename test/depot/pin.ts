@@ -13,6 +13,7 @@ import {
   runcModule,
 } from './gomodules.ts';
 import { modulesFolder, pin } from './module.ts';
+import { networkPoliciesModule } from './networkPolicies.ts';
 import { common, releases } from './release.ts';
 
 // Pins the Go modules again: npx tsx test/depot/pin.ts [NAME…]. Without a name, it pins all of them.
@@ -30,6 +31,7 @@ const all = [
   runcModule(common.runc),
   containerdModule(common.containerd),
   flannelModule(common.flannel),
+  networkPoliciesModule,
 ];
 const modules = new Map(all.map((module) => [module.name, module]));
 for (const module of modules.values()) {

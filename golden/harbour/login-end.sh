@@ -16,9 +16,10 @@ probe() {
   cat "$tmp/probes/$1"
 }
 
+half=
 # What the reading of step $1 prints now, in $reading; what it complains about, in $tmp/note.
-look() { reading=$("read_$1" 2>"$tmp/note" </dev/null); }
-note() { tail -c 2000 "$tmp/note" | base64 -w0; }
+look() { reading=$("read_$1" 2>"$tmp/note$half" </dev/null); }
+note() { tail -c 2000 "$tmp/note$half" | base64 -w0; }
 
 slot() { cat "$tmp/slots/$1"; }
 gave() { [ -e "$given/$1" ]; }

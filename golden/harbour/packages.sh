@@ -16,9 +16,10 @@ probe() {
   cat "$tmp/probes/$1"
 }
 
+half=
 # What the reading of step $1 prints now, in $reading; what it complains about, in $tmp/note.
-look() { reading=$("read_$1" 2>"$tmp/note" </dev/null); }
-note() { tail -c 2000 "$tmp/note" | base64 -w0; }
+look() { reading=$("read_$1" 2>"$tmp/note$half" </dev/null); }
+note() { tail -c 2000 "$tmp/note$half" | base64 -w0; }
 
 slot() { cat "$tmp/slots/$1"; }
 gave() { [ -e "$given/$1" ]; }
@@ -84,15 +85,15 @@ step() {
 }
 
 probe_served_kubernetes_key() {
-last=0 said=
+last=0 said= file="$tmp/"served_kubernetes_key.new
 mkdir -p "$tmp/"served_kubernetes_key
 for url in https://pkgs.k8s.io/core:/stable:/v1.36/deb/Release.key https://pkgs.k8s.io/core:/stable:/v1.37/deb/Release.key; do
-  if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$tmp/fetched" >"$tmp/fetching" 2>&1; then cat "$tmp/fetching" >&2
+  if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$file" >"$file.log" 2>&1; then cat "$file.log" >&2
   else
-    set -- $(probe_signing_keys "$tmp/fetched")
+    set -- $(probe_signing_keys "$file")
     end=$3; [ "$end" != 0 ] || end=4294967296
     case ' AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA ' in *" $2 "* | *" $4 "*)
-        mv "$tmp/fetched" "$tmp/"served_kubernetes_key/"$end"
+        mv "$file" "$tmp/"served_kubernetes_key/"$end"
         [ "$end" -le "$last" ] || last=$end said="accepted $2 $3" ;;
       *) said=${said:-other $2}; break ;;
     esac
@@ -164,15 +165,15 @@ done
 }
 
 probe_served_crio_key() {
-last=0 said=
+last=0 said= file="$tmp/"served_crio_key.new
 mkdir -p "$tmp/"served_crio_key
 for url in https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.36/deb/Release.key https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.37/deb/Release.key; do
-  if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$tmp/fetched" >"$tmp/fetching" 2>&1; then cat "$tmp/fetching" >&2
+  if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$file" >"$file.log" 2>&1; then cat "$file.log" >&2
   else
-    set -- $(probe_signing_keys "$tmp/fetched")
+    set -- $(probe_signing_keys "$file")
     end=$3; [ "$end" != 0 ] || end=4294967296
     case ' BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBB ' in *" $2 "* | *" $4 "*)
-        mv "$tmp/fetched" "$tmp/"served_crio_key/"$end"
+        mv "$file" "$tmp/"served_crio_key/"$end"
         [ "$end" -le "$last" ] || last=$end said="accepted $2 $3" ;;
       *) said=${said:-other $2}; break ;;
     esac

@@ -227,18 +227,24 @@ describe('a compiled script', () => {
     expect(readFileSync(count, 'utf8').split('\n').length - 1).toBe(2);
   });
 
-  it('starts an early probe before its step, and runs it only once', () => {
-    const count = join(dir, 'count');
-    const probes = [
-      { name: 'slow', run: sh`echo run >>${count}; sleep 0.3; echo there`, isEarly: true as const },
-    ];
-    const waits = cell('p', 'run', {
-      read: sh`for _ in $(seq 200); do [ -s ${count} ] || sleep 0.05; done; cat ${count}`,
-    });
-    const asks = cell('q', 'there', { read: sh`probe slow`, probes });
-    expect(words(run(read([waits, asks])).records)).toEqual(['begin', '1 right', '2 right', 'end']);
-    expect(readFileSync(count, 'utf8')).toBe('run\n');
-  });
+  it.each(['dash', 'bash'])(
+    'checks many steps from both ends, each once, and reports them in order (%s)',
+    (shell) => {
+      const log = join(dir, 'log');
+      const probes = [{ name: 'slow', run: sh`echo probe >>${log}; sleep 0.3; echo there` }];
+      const first = cell('first', 'probe there', {
+        read: sh`for _ in $(seq 200); do [ -s ${log} ] || sleep 0.05; done; echo "$(head -n 1 ${log}) $(probe slow)"`,
+      });
+      const others = Array.from({ length: 50 }, (_, i) =>
+        cell(`c${i}`, 'other', { read: sh`probe slow; echo ${i} >>${log}; echo ${i} >&2`, probes }),
+      );
+      expect(run(read([first, ...others]), shell).records.slice(1, -1)).toEqual([
+        { is: 'right', step: 1 },
+        ...others.map((_, i) => ({ is: 'differs', step: i + 2, reading: 'there', note: `${i}\n` })),
+      ]);
+      expect(readFileSync(log, 'utf8').trim().split('\n')).toHaveLength(51);
+    },
+  );
 
   it('runs checks with low priority', () => {
     const nice = cell('a', '', { read: sh`nice` });

@@ -23,7 +23,6 @@ export interface ScriptProbe {
   readonly run: Shell;
   readonly needs?: { readonly probe: ScriptProbe; readonly said: string };
   readonly partOf?: { readonly probe: ScriptProbe; readonly filter: Shell };
-  readonly isEarly?: true;
 }
 
 /** What a script does with its steps: check, apply, or undo. */
@@ -95,15 +94,28 @@ gave() { [ -e "$given/$1" ]; }
 give() { ( umask 077; mkdir -p "$given"; printf '%s' "$2" >"$given/.$1"; mv "$given/.$1" "$given/$1" ); }`;
 
 const LOOK = String.raw`
+half=
 # What the reading of step $1 prints now, in $reading; what it complains about, in $tmp/note.
-look() { reading=$("read_$1" 2>"$tmp/note" </dev/null); }
-note() { tail -c 2000 "$tmp/note" | base64 -w0; }`;
+look() { reading=$("read_$1" 2>"$tmp/note$half" </dev/null); }
+note() { tail -c 2000 "$tmp/note$half" | base64 -w0; }`;
 
-const STEP_READ = String.raw`
-step() {
+const comparison = (name: string): string => String.raw`
+${name}() {
   look "$1"; eval "want=\$want_$1"
   if [ "$reading" = "$want" ]; then say "$1" right; else say "$1" differs "$(b64 "$reading")" "$(note)"; fi
 }`;
+
+/**
+ * Checks mostly start small programs, one after the other. So a second process works from the last step backwards until the two meet. The
+ * records still come in order, and a check that hangs is still the first one without a record.
+ */
+const FROM_BOTH_ENDS = String.raw`
+claim() { set -C; true 2>/dev/null >"$tmp/step.$1"; set -- "$?"; set +C; return "$1"; }
+backwards() { half=.2; last=$1; while [ "$last" -gt 0 ] && claim "$last"; do compare "$last" >"$tmp/step.$last"; last=$((last - 1)); done; }
+step() { if ! claim "$1" && wait && IFS= read -r record <"$tmp/step.$1"; then printf '%s\n' "$record"; else compare "$1"; fi; }`;
+
+/** With fewer checks, a second process saves too little. */
+const MANY_CHECKS = 40;
 
 const TELL = String.raw`
 tell() { say "$1" told "$(probe "$2" 2>/dev/null | base64 -w0)"; }`;
@@ -178,7 +190,11 @@ step() {
   if [ "$status" -eq 0 ]; then say "$1" undone; else say "$1" failed "$status" "" ""; fi
 }`;
 
-const STEPS: Readonly<Record<ScriptMode, string>> = { read: STEP_READ, make: STEP_MAKE, undo: STEP_UNDO };
+const STEPS: Readonly<Record<ScriptMode, string>> = {
+  read: comparison('step'),
+  make: STEP_MAKE,
+  undo: STEP_UNDO,
+};
 
 function comment(text: string): string {
   return text
@@ -203,12 +219,6 @@ function withNeeds(probe: ScriptProbe): readonly (readonly [name: string, text: 
   if (needs === undefined) return [own(run)];
   const guard = sh`[ "$(probe ${needs.probe.name})" = ${needs.said} ] || return 0`;
   return [...withNeeds(needs.probe), own(lines(guard, run))];
-}
-
-/** The names of the early probes among this one and those that it is a part of. */
-function earlyProbes({ name, isEarly, partOf }: ScriptProbe): readonly string[] {
-  if (partOf !== undefined) return earlyProbes(partOf.probe);
-  return isEarly === true ? [name] : [];
 }
 
 /** The numbers of the steps that a check needs. Other steps do not run anyway after a failure. */
@@ -247,8 +257,7 @@ function call(step: ScriptStep, n: number, { mode, holds }: CompileOptions): str
 export function compile(steps: readonly ScriptStep[], options: CompileOptions): string {
   const told = options.mode === 'read' ? steps.flatMap((s) => s.tells ?? []) : [];
   const probes = new Map([...steps.flatMap((s) => s.probes ?? []), ...told].flatMap(withNeeds));
-  const early =
-    options.mode === 'read' ? [...new Set(steps.flatMap((s) => s.probes ?? []).flatMap(earlyProbes))] : [];
+  const isShared = options.mode === 'read' && steps.length >= MANY_CHECKS;
   const slots = Object.entries(options.slots ?? {});
   const wantsSlots = slots.length > 0 || options.mode !== 'undo';
   const main = [
@@ -260,14 +269,9 @@ export function compile(steps: readonly ScriptStep[], options: CompileOptions): 
     ...slots.map(([name, value]) => sh`cat >"$tmp/slots"/${name} ${heredoc(value)}`.text),
     ...(options.mode === 'read' ? [GIVES_WAY] : []),
     `say landfall 1 ${steps.length}`,
-    ...(early.length === 0
-      ? []
-      : [
-          sh`{ command -v flock && for early in ${early}; do probe "$early"; done; } </dev/null >/dev/null 2>&1 &`
-            .text,
-        ]),
+    ...(isShared ? [`{ command -v flock && backwards ${steps.length}; } </dev/null >/dev/null 2>&1 &`] : []),
     ...steps.map((s, i) => call(s, i + 1, options)),
-    ...(early.length === 0 ? [] : ['wait']),
+    ...(isShared ? ['wait'] : []),
     'say end',
     '}',
   ];
@@ -275,9 +279,9 @@ export function compile(steps: readonly ScriptStep[], options: CompileOptions): 
     '#!/bin/sh',
     comment(options.title),
     RECORD_FUNCTIONS,
-    ...(options.mode === 'undo' ? [] : [probeFunction(early.length > 0), LOOK]),
+    ...(options.mode === 'undo' ? [] : [probeFunction(isShared), LOOK]),
     ...(wantsSlots ? [SLOTS] : []),
-    STEPS[options.mode],
+    isShared ? comparison('compare') + FROM_BOTH_ENDS : STEPS[options.mode],
     ...(told.length === 0 ? [] : [TELL]),
     ...(options.holds === undefined ? [] : [body('serves', options.holds)]),
     '',

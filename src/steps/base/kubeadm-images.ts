@@ -11,7 +11,6 @@ export function kubeadmImages({ cluster, lock }: Pick<Scene, 'cluster' | 'lock'>
   const all = sh`kubeadm config images list --kubernetes-version ${`v${lock.kubernetes}`} 2>/dev/null`;
   return {
     name: 'kubeadm_images',
-    isEarly: true,
     run: cluster.network.kubeProxy === 'replace' ? sh`${all} | grep -v /kube-proxy:` : all,
   };
 }

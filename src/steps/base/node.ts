@@ -148,10 +148,7 @@ function overviewProbe(scene: Pick<Scene, 'cluster' | 'node' | 'facts'>): Probe 
     )
     .join('');
   const kinds = plural(all.flatMap((one) => one.kinds));
-  return {
-    ...apiQuery(scene, 'overview', sh`${kubectl(scene)} get ${kinds} -A -o jsonpath=${path}`),
-    isEarly: true,
-  };
+  return apiQuery(scene, 'overview', sh`${kubectl(scene)} get ${kinds} -A -o jsonpath=${path}`);
 }
 
 function objectProbe(

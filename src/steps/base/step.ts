@@ -49,8 +49,6 @@ export interface Probe {
    * Another probe that fetches more at once, and the filter that extracts from it what `run` prints. Scripts use these instead of `run`.
    */
   readonly partOf?: { readonly probe: Probe; readonly filter: Shell };
-  /** A slow probe that every plan needs. A script that only checks starts it at once, beside its first steps. */
-  readonly isEarly?: true;
 }
 
 /** One thing that must be true of a host: why, how to check it, what the check must print, and how to change the host. */

@@ -14,7 +14,7 @@ const PARTS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-schedu
 const listExpiry = sh`timeout 20 kubeadm certs check-expiration --config ${FILES.kubeadm} -o json 2>/dev/null`;
 
 /** kubeadm's list of all certificates of the control plane, with the time they have left. */
-const expiry: Probe = { name: 'certificate_ends', run: listExpiry, isEarly: true };
+const expiry: Probe = { name: 'certificate_ends', run: listExpiry };
 
 /**
  * A filter for kubeadm's list. It prints the certificates that expire within `days` or are missing, and fails when the list is empty.

@@ -62,10 +62,7 @@ function storedProbe(scene: Scene): Probe {
     fieldOf(APPLIED_CONFIG_MAP, SPEC),
   ].join('');
   const names = [...wantedObjects(scene), `ConfigMap/${APPLIED_CONFIG_MAP}`];
-  return {
-    ...apiQuery(scene, 'kept_in_cluster', sh`${getObjects(scene, names)} -o jsonpath=${path}`),
-    isEarly: true,
-  };
+  return apiQuery(scene, 'kept_in_cluster', sh`${getObjects(scene, names)} -o jsonpath=${path}`);
 }
 
 /** The existing objects, `Kind/name` a line, then `answered` if the API server has answered. */

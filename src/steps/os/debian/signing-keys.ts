@@ -108,15 +108,15 @@ function upstreamKey(key: RepositoryKey): Probe {
   return {
     name,
     run: sh`
-      last=0 said=
+      last=0 said= file="$tmp/"${name}.new
       mkdir -p "$tmp/"${name}
       for url in ${key.addresses}; do
-        if ! ${download(sh`"$url"`, sh`"$tmp/fetched"`)} >"$tmp/fetching" 2>&1; then cat "$tmp/fetching" >&2
+        if ! ${download(sh`"$url"`, sh`"$file"`)} >"$file.log" 2>&1; then cat "$file.log" >&2
         else
-          set -- $(probe_signing_keys "$tmp/fetched")
+          set -- $(probe_signing_keys "$file")
           end=$3; [ "$end" != 0 ] || end=4294967296
           ${ifAccepted(key)}
-              mv "$tmp/fetched" "$tmp/"${name}/"$end"
+              mv "$file" "$tmp/"${name}/"$end"
               [ "$end" -le "$last" ] || last=$end said="accepted $2 $3" ;;
             *) said=\${said:-other $2}; break ;;
           esac

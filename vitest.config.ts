@@ -6,6 +6,7 @@ const LONG = 30 * 60_000;
 
 /** Tests that take long, the longest first: whoever starts last is waited for by everybody. */
 const BY_LENGTH = [
+  'settings',
   'members',
   'upgrade-planes',
   'upgrade-faults',

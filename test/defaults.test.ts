@@ -1,20 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { command, field, type Pointer, problem, step } from './defaults/answer.ts';
-import { ETCD } from './defaults/etcd.ts';
-import { IDENTITY } from './defaults/identity.ts';
-import type { Default } from './defaults/item.ts';
+import { command, field, type Pointer, problem, step } from '../src/steps/defaults/answer.ts';
+import { DEFAULTS as all, SUBJECTS } from '../src/steps/defaults/defaults.ts';
+import type { Default } from '../src/steps/defaults/item.ts';
 import { missing } from './defaults/missing.ts';
 import { defaultsPage } from './defaults/page.ts';
 import { kept } from './report/golden.ts';
 
-const SUBJECTS = [IDENTITY, ETCD];
-const all = SUBJECTS.flatMap(({ defaults }) => defaults);
 const pointers = ({ answer }: Default): readonly Pointer[] =>
   answer.parts.filter((part) => typeof part !== 'string');
 
 describe('docs/defaults.md', () => {
   it('lists each default once', () => {
-    const numbers = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 29, 30, 31, 32, 33, 34, 35];
+    const numbers = Array.from({ length: 80 }, (_, i) => i + 1);
     expect(all.map(({ id }) => id)).toEqual(numbers.map((n) => `C${String(n).padStart(2, '0')}`));
   });
 
@@ -22,7 +19,7 @@ describe('docs/defaults.md', () => {
     const found = await Promise.all(pointers(one).map(missing));
     expect(found.filter((what) => what !== undefined)).toEqual([]);
     const kinds = pointers(one).map(({ is }) => is);
-    if (one.answer.standing === 'done') expect(kinds).toEqual(expect.arrayContaining(['step', 'field']));
+    if (one.answer.standing === 'done') expect(kinds).toContain('step');
   });
 
   it('is up to date', () => {

@@ -197,7 +197,7 @@ rm -f /etc/cni/net.d/100-crio-bridge.conf /etc/cni/net.d/100-crio-bridge.conflis
 read_1() {
 damaged() {
   cd /var/lib/containers/storage 2>/dev/null || return 0
-wanted=$({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.42.3 quay.io/calico/node:v3.32.1 quay.io/calico/cni:v3.32.1 quay.io/calico/typha:v3.32.1 quay.io/calico/kube-controllers:v3.32.1 quay.io/calico/apiserver:v3.32.1; } | tr '\n' ' ')
+wanted=$({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.44.0 quay.io/calico/node:v3.33.0 quay.io/calico/calico:v3.33.0 quay.io/calico/third-party-cni-plugins:v3.33.0; } | tr '\n' ' ')
 chains=$(cat overlay-layers/layers.json overlay-images/images.json 2>/dev/null | sed 's/{"id":"/\n&/g' | awk -v wanted="$wanted" '
   function text(key, at) { at = index($0, "\"" key "\":\""); return at ? substr($0, at + length(key) + 4, 64) : "" }
   BEGIN { n = split(wanted, w, " "); for (i = 1; i <= n; i++) want[w[i]] = 1 }
@@ -245,7 +245,7 @@ want_1='complete, or not pulled yet'
 make_1() {
 damaged() {
   cd /var/lib/containers/storage 2>/dev/null || return 0
-wanted=$({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.42.3 quay.io/calico/node:v3.32.1 quay.io/calico/cni:v3.32.1 quay.io/calico/typha:v3.32.1 quay.io/calico/kube-controllers:v3.32.1 quay.io/calico/apiserver:v3.32.1; } | tr '\n' ' ')
+wanted=$({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.44.0 quay.io/calico/node:v3.33.0 quay.io/calico/calico:v3.33.0 quay.io/calico/third-party-cni-plugins:v3.33.0; } | tr '\n' ' ')
 chains=$(cat overlay-layers/layers.json overlay-images/images.json 2>/dev/null | sed 's/{"id":"/\n&/g' | awk -v wanted="$wanted" '
   function text(key, at) { at = index($0, "\"" key "\":\""); return at ? substr($0, at + length(key) + 4, 64) : "" }
   BEGIN { n = split(wanted, w, " "); for (i = 1; i <= n; i++) want[w[i]] = 1 }
@@ -294,7 +294,7 @@ for image in $images; do
   crictl rmi "$image"
 done
 failed=
-for image in $({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.42.3 quay.io/calico/node:v3.32.1 quay.io/calico/cni:v3.32.1 quay.io/calico/typha:v3.32.1 quay.io/calico/kube-controllers:v3.32.1 quay.io/calico/apiserver:v3.32.1; }); do
+for image in $({ probe kubeadm_images; printf '%s\n' quay.io/tigera/operator:v1.44.0 quay.io/calico/node:v3.33.0 quay.io/calico/calico:v3.33.0 quay.io/calico/third-party-cni-plugins:v3.33.0; }); do
   case " $(echo $images) " in *" $image "*) crictl pull "$image" || failed=yes ;; esac
 done
 sync -f /var/lib/containers/storage
@@ -313,18 +313,18 @@ probe rollouts | awk -F '|' -v known='kube-flannel/DaemonSet/kube-flannel-ds=fla
 }
 want_1='no other plugin'
 
-# ── network/calico-crds-file: Download the CRDs of Calico 3.32.1
+# ── network/calico-crds-file: Download the CRDs of Calico 3.33.0
 # Calico stores its settings in the cluster, as its own resource types. This file from the Calico release defines them. Its checksum must match landfall.lock, so that every apply installs the same file.
 read_1() {
 { sha256sum </var/lib/landfall/upstream/calico-crds.yaml | cut -c 1-64; } 2>/dev/null | grep . || echo absent
 }
-want_1=192f8b2d934ef24b62e86b7e1a6e1762d1c8af26a916f78057bc13fa5ed60f71
+want_1=5306c2c6d9fd6762d804f9da51c049b8269c33498a364c5df0eed555aba026bd
 make_1() {
 mkdir -p /var/lib/landfall/upstream
 rm -f /var/lib/landfall/upstream/.calico-crds.yaml.landfall
-timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file https://raw.githubusercontent.com/projectcalico/calico/v3.32.1/manifests/v1_crd_projectcalico_org.yaml /var/lib/landfall/upstream/.calico-crds.yaml.landfall
+timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file https://raw.githubusercontent.com/projectcalico/calico/v3.33.0/manifests/v3_projectcalico_org.yaml /var/lib/landfall/upstream/.calico-crds.yaml.landfall
 got=$({ sha256sum </var/lib/landfall/upstream/.calico-crds.yaml.landfall | cut -c 1-64; } 2>/dev/null | grep . || echo absent)
-if [ "$got" != 192f8b2d934ef24b62e86b7e1a6e1762d1c8af26a916f78057bc13fa5ed60f71 ]; then
+if [ "$got" != 5306c2c6d9fd6762d804f9da51c049b8269c33498a364c5df0eed555aba026bd ]; then
   rm -f /var/lib/landfall/upstream/.calico-crds.yaml.landfall
   echo "the downloaded file has the checksum $got"; exit 1
 fi
@@ -332,18 +332,18 @@ sync /var/lib/landfall/upstream/.calico-crds.yaml.landfall
 mv -fT /var/lib/landfall/upstream/.calico-crds.yaml.landfall /var/lib/landfall/upstream/calico-crds.yaml
 }
 
-# ── network/calico-operator-file: Download the operator of Calico 3.32.1
+# ── network/calico-operator-file: Download the operator of Calico 3.33.0
 # The operator is a program in the cluster that installs and upgrades Calico. Its manifest gives it wide permissions, so read the manifest before you apply it.
 read_1() {
 { sha256sum </var/lib/landfall/upstream/tigera-operator.yaml | cut -c 1-64; } 2>/dev/null | grep . || echo absent
 }
-want_1=f18e073794207d372606bc3ea6f8fd73972f86d6828f4ba666dfe0d4aa8ab07f
+want_1=aef423b36aef8cf86567f92bbe5eea4b4ca105a6fc7dbf43de599c6fa70388ba
 make_1() {
 mkdir -p /var/lib/landfall/upstream
 rm -f /var/lib/landfall/upstream/.tigera-operator.yaml.landfall
-timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file https://raw.githubusercontent.com/projectcalico/calico/v3.32.1/manifests/tigera-operator.yaml /var/lib/landfall/upstream/.tigera-operator.yaml.landfall
+timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file https://raw.githubusercontent.com/projectcalico/calico/v3.33.0/manifests/tigera-operator.yaml /var/lib/landfall/upstream/.tigera-operator.yaml.landfall
 got=$({ sha256sum </var/lib/landfall/upstream/.tigera-operator.yaml.landfall | cut -c 1-64; } 2>/dev/null | grep . || echo absent)
-if [ "$got" != f18e073794207d372606bc3ea6f8fd73972f86d6828f4ba666dfe0d4aa8ab07f ]; then
+if [ "$got" != aef423b36aef8cf86567f92bbe5eea4b4ca105a6fc7dbf43de599c6fa70388ba ]; then
   rm -f /var/lib/landfall/upstream/.tigera-operator.yaml.landfall
   echo "the downloaded file has the checksum $got"; exit 1
 fi
@@ -354,18 +354,10 @@ mv -fT /var/lib/landfall/upstream/.tigera-operator.yaml.landfall /var/lib/landfa
 # ── network/calico-crds: Install the CRDs of Calico
 # The API server rejects objects of types that it does not know. These definitions need server-side apply: they are too long for the annotation that kubectl apply otherwise adds.
 read_1() {
-said=
-if [ "$(probe api)" = ok ]; then
-  said=$(KUBECTL_EXTERNAL_DIFF='diff -N -q' timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl diff --server-side --field-manager=landfall --force-conflicts -f /var/lib/landfall/upstream/calico-crds.yaml
-  echo "status $?")
-fi
-case $said in
-  'status 0') echo 'matches' ;;
-  *'status 1') printf '%s\n' "$said" | sed -n 's/^Files .*[/]\([^/ ]*\) differ$/\1/p' ;;
-  *) echo 'missing, or the API server does not answer' ;;
-esac
+if [ "$(probe api)" = ok ] && timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get -f /var/lib/landfall/upstream/calico-crds.yaml -o name >/dev/null; then echo installed
+else echo 'missing, or the API server does not answer'; fi
 }
-want_1=matches
+want_1=installed
 again_1='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
 make_1() {
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl apply --server-side --field-manager=landfall --force-conflicts -f /var/lib/landfall/upstream/calico-crds.yaml

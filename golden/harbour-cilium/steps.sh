@@ -318,6 +318,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -355,6 +356,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -363,6 +418,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 proxy:
@@ -379,6 +436,7 @@ mkdir -p /etc/kubernetes/landfall
 umask 077
 cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -416,6 +474,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -424,6 +536,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 proxy:

@@ -383,6 +383,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -420,72 +421,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
-etcd:
-  local:
-    dataDir: /var/lib/etcd
-    extraArgs:
-      - name: election-timeout
-        value: "1000"
-      - name: heartbeat-interval
-        value: "100"
-      - name: quota-backend-bytes
-        value: "8589934592"
----
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: systemd
-serverTLSBootstrap: true
-containerLogMaxSize: 50Mi
-containerLogMaxFiles: 5
----
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: nftables
-conntrack:
-  maxPerCore: 32768
-  min: 131072'
-make_1() {
-mkdir -p /etc/kubernetes/landfall
-umask 077
-cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
-# Written by Landfall: what kubeadm is told about harbour.
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-bootstrapTokens:
-  - ttl: 15m0s
-localAPIEndpoint:
-  advertiseAddress: 10.0.0.11
-  bindPort: 6443
-nodeRegistration:
-  name: cp-0
-  criSocket: unix:///var/run/crio/crio.sock
-  taints: []
-  kubeletExtraArgs:
-    - name: node-ip
-      value: 10.0.0.11
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-clusterName: harbour
-kubernetesVersion: v1.36.3
-controlPlaneEndpoint: api.example.com:6443
-networking:
-  podSubnet: 10.244.0.0/16
-  serviceSubnet: 10.96.0.0/16
-  dnsDomain: cluster.local
-certificateValidityPeriod: 8760h0m0s
-caCertificateValidityPeriod: 87600h0m0s
-apiServer:
-  certSANs:
-    - api.example.com
-    - 10.0.0.11
-    - localhost
-    - 127.0.0.1
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
   extraArgs:
-    - name: kubelet-certificate-authority
-      value: /etc/kubernetes/pki/ca.crt
-    - name: shutdown-watch-termination-grace-period
-      value: 10s
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -494,6 +483,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 ---
@@ -510,6 +501,131 @@ mode: nftables
 conntrack:
   maxPerCore: 32768
   min: 131072
+metricsBindAddress: 0.0.0.0:10249'
+make_1() {
+mkdir -p /etc/kubernetes/landfall
+umask 077
+cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
+# Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+bootstrapTokens:
+  - ttl: 15m0s
+localAPIEndpoint:
+  advertiseAddress: 10.0.0.11
+  bindPort: 6443
+nodeRegistration:
+  name: cp-0
+  criSocket: unix:///var/run/crio/crio.sock
+  taints: []
+  kubeletExtraArgs:
+    - name: node-ip
+      value: 10.0.0.11
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: harbour
+kubernetesVersion: v1.36.3
+controlPlaneEndpoint: api.example.com:6443
+networking:
+  podSubnet: 10.244.0.0/16
+  serviceSubnet: 10.96.0.0/16
+  dnsDomain: cluster.local
+certificateValidityPeriod: 8760h0m0s
+caCertificateValidityPeriod: 87600h0m0s
+apiServer:
+  certSANs:
+    - api.example.com
+    - 10.0.0.11
+    - localhost
+    - 127.0.0.1
+  extraArgs:
+    - name: kubelet-certificate-authority
+      value: /etc/kubernetes/pki/ca.crt
+    - name: shutdown-watch-termination-grace-period
+      value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      - name: election-timeout
+        value: "1000"
+      - name: heartbeat-interval
+        value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
+      - name: quota-backend-bytes
+        value: "8589934592"
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: systemd
+serverTLSBootstrap: true
+containerLogMaxSize: 50Mi
+containerLogMaxFiles: 5
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+conntrack:
+  maxPerCore: 32768
+  min: 131072
+metricsBindAddress: 0.0.0.0:10249
 END
 chmod 0600 /etc/kubernetes/landfall/.kubeadm.yaml.landfall
 chown root:root /etc/kubernetes/landfall/.kubeadm.yaml.landfall
@@ -648,9 +764,11 @@ kubeadm init phase upload-config kubeadm --config /etc/kubernetes/landfall/kubea
 # ── control-plane/kept-settings: Update kubeadm's configuration in the cluster
 # Joining nodes and upgrades use the configuration that kubeadm stores in the cluster, not cluster.yaml. Without this step, they would not get your later changes.
 read_1() {
-probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.example.com|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' '
-  { gsub(/^ +|"/, ""); there[$0] = 1 }
+probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.example.com|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: listen-metrics-urls|value: http://0.0.0.0:2381|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' -v records=apiServer:42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profilingcontrollerManager:4edcded2,bind-address,profilingscheduler:4edcded2,bind-address,profiling -v variable=LANDFALL_FLAGS '
+  /^[a-z]/ { section = $1 }
+  { gsub(/^ +|"/, ""); there[$0] = 1; if (last == variable) stored = stored section $2; last = $NF }
   END {
+    if (stored != records) { print "other flags for the control plane"; bad = 1 }
     n = split(wanted, w, "|")
     for (i = 1; i <= n; i++) if (!(w[i] in there)) { print "missing: " w[i]; bad = 1 }
     if (!bad) print "up to date"
@@ -764,6 +882,192 @@ if ! printf '%s\n' "$said" | grep -qE '^ *server: https://api\.example\.com:6443
 fi
 written=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get configmap kube-proxy -o 'jsonpath={.metadata.annotations.landfall/kubeconfig-written}')
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system patch daemonset kube-proxy -p "$(printf '{"spec":{"template":{"metadata":{"annotations":{"landfall/kubeconfig-written":"%s"}}}}}' "$written")"
+}
+
+# ── settings/kube-apiserver: Set the flags of the API server
+# A change in cluster.yaml has no effect until the API server restarts with it. This happens on one control plane at a time. If it does not work with the new flags, it gets the old ones back and the run stops.
+read_1() {
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-apiserver.yaml; printf -- '--%s\n' admission-control-config-file audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-log-path audit-policy-file default-not-ready-toleration-seconds default-unreachable-toleration-seconds encryption-provider-config encryption-provider-config-automatic-reload profiling; echo manifest; cat /etc/kubernetes/manifests/kube-apiserver.yaml; } 2>/dev/null | awk '
+    function show(name) {
+      if (sub(/^\047/, "", flag)) { sub(/\047$/, "", flag); gsub(/\047\047/, "\047", flag) }
+      gsub(/[$][$]/, "$", flag); name = flag; sub(/=.*/, "", name)
+      if (flag != "" && name in ours) print flag
+      flag = ""
+    }
+    !begun { ours[$0] = 1; begun = $0 == "manifest"; next }
+    flag != "" && sub(/^      /, " ") { flag = flag $0; next }
+    { show() }
+    /^    - .?--/ { flag = substr($0, 7) }
+    END { show() }' | sort -t = -k 1,1 | grep . || echo 'only the flags of kubeadm'
+}
+want_1='--admission-control-config-file=/etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+--audit-log-maxage=30
+--audit-log-maxbackup=10
+--audit-log-maxsize=100
+--audit-log-path=/var/log/kubernetes-audit/audit.log
+--audit-policy-file=/etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+--default-not-ready-toleration-seconds=60
+--default-unreachable-toleration-seconds=60
+--encryption-provider-config=/etc/kubernetes/landfall/apiserver/encryption.yaml
+--encryption-provider-config-automatic-reload=true
+--profiling=false'
+make_1() {
+at=$(mktemp -d "${tmp:-/run}/manifest.XXXXXX")
+new=$at/kube-apiserver.yaml
+# kubeadm would copy proxy variables into the pods of the control plane.
+unset http_proxy HTTP_PROXY https_proxy HTTPS_PROXY no_proxy NO_PROXY all_proxy ALL_PROXY ftp_proxy FTP_PROXY
+KUBEADM_INIT_DRYRUN_DIR=$at kubeadm init phase control-plane apiserver --dry-run --config /etc/kubernetes/landfall/kubeadm.yaml >/dev/null
+flags() { sed -n 's/^ *- .\?--/--/p' "$1"; }
+flags "$new" >"$at/kept"
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-apiserver.yaml; sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' "$new"; echo --kubelet-certificate-authority; } >"$at/ours"
+if flags /etc/kubernetes/manifests/kube-apiserver.yaml | grep -vxFf "$at/kept" | cut -d = -f 1 | grep -vxFf "$at/ours" | sed 's/$/ was set by hand/' | grep .; then exit 1; fi
+umask 077
+# run MANIFEST: succeeds when a new container has been well for five seconds, and fails when one exits twice.
+run() {
+  old=$(crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver; echo none)
+  cat "$1" >/etc/kubernetes/manifests/.kube-apiserver.yaml.landfall
+sync /etc/kubernetes/manifests/.kube-apiserver.yaml.landfall
+mv -fT /etc/kubernetes/manifests/.kube-apiserver.yaml.landfall /etc/kubernetes/manifests/kube-apiserver.yaml
+  tries=0 well=0
+  while [ "$well" -lt 5 ]; do
+    sleep 1
+    tries=$((tries + 1))
+    if crictl ps -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | grep -qvxF "$old" && timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get --raw /readyz >/dev/null 2>&1; then well=$((well + 1)); else well=0; fi
+    crictl ps -a -q --state exited --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | grep -vxF "$old" >>"$at/exited" || :
+    if [ "$tries" -ge 180 ] || [ "$(sort -u "$at/exited" | wc -l)" -ge 2 ]; then return 1; fi
+  done
+}
+if cmp -s "$new" /etc/kubernetes/manifests/kube-apiserver.yaml; then exit; fi
+mkdir -p /var/lib/landfall/working-manifests
+cat /etc/kubernetes/manifests/kube-apiserver.yaml >/var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall
+sync /var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall
+mv -fT /var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall /var/lib/landfall/working-manifests/kube-apiserver.yaml
+:
+if run "$new"; then rm /var/lib/landfall/working-manifests/kube-apiserver.yaml; exit; fi
+crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | head -n 1 | xargs -r crictl logs --tail 3 2>&1 | cut -c 1-900
+rm "$at/exited"
+run /var/lib/landfall/working-manifests/kube-apiserver.yaml || echo 'it does not work with the old flags either'
+rm /var/lib/landfall/working-manifests/kube-apiserver.yaml
+echo 'kube-apiserver does not work with the new flags'
+exit 1
+}
+
+# ── settings/kube-controller-manager: Set the flags of the controller manager
+# A change in cluster.yaml has no effect until the controller manager restarts with it. This happens on one control plane at a time. If it does not work with the new flags, it gets the old ones back and the run stops.
+read_1() {
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-controller-manager.yaml; printf -- '--%s\n' bind-address profiling; echo manifest; cat /etc/kubernetes/manifests/kube-controller-manager.yaml; } 2>/dev/null | awk '
+    function show(name) {
+      if (sub(/^\047/, "", flag)) { sub(/\047$/, "", flag); gsub(/\047\047/, "\047", flag) }
+      gsub(/[$][$]/, "$", flag); name = flag; sub(/=.*/, "", name)
+      if (flag != "" && name in ours) print flag
+      flag = ""
+    }
+    !begun { ours[$0] = 1; begun = $0 == "manifest"; next }
+    flag != "" && sub(/^      /, " ") { flag = flag $0; next }
+    { show() }
+    /^    - .?--/ { flag = substr($0, 7) }
+    END { show() }' | sort -t = -k 1,1 | grep . || echo 'only the flags of kubeadm'
+}
+want_1='--bind-address=0.0.0.0
+--profiling=false'
+make_1() {
+at=$(mktemp -d "${tmp:-/run}/manifest.XXXXXX")
+new=$at/kube-controller-manager.yaml
+# kubeadm would copy proxy variables into the pods of the control plane.
+unset http_proxy HTTP_PROXY https_proxy HTTPS_PROXY no_proxy NO_PROXY all_proxy ALL_PROXY ftp_proxy FTP_PROXY
+KUBEADM_INIT_DRYRUN_DIR=$at kubeadm init phase control-plane controller-manager --dry-run --config /etc/kubernetes/landfall/kubeadm.yaml >/dev/null
+flags() { sed -n 's/^ *- .\?--/--/p' "$1"; }
+flags "$new" >"$at/kept"
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-controller-manager.yaml; sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' "$new"; echo --kubelet-certificate-authority; } >"$at/ours"
+if flags /etc/kubernetes/manifests/kube-controller-manager.yaml | grep -vxFf "$at/kept" | cut -d = -f 1 | grep -vxFf "$at/ours" | sed 's/$/ was set by hand/' | grep .; then exit 1; fi
+umask 077
+# run MANIFEST: succeeds when a new container has been well for five seconds, and fails when one exits twice.
+run() {
+  old=$(crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-controller-manager; echo none)
+  cat "$1" >/etc/kubernetes/manifests/.kube-controller-manager.yaml.landfall
+sync /etc/kubernetes/manifests/.kube-controller-manager.yaml.landfall
+mv -fT /etc/kubernetes/manifests/.kube-controller-manager.yaml.landfall /etc/kubernetes/manifests/kube-controller-manager.yaml
+  tries=0 well=0
+  while [ "$well" -lt 5 ]; do
+    sleep 1
+    tries=$((tries + 1))
+    if crictl ps -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-controller-manager | grep -qvxF "$old" && timeout 10 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://127.0.0.1:10257 --insecure-skip-tls-verify get --raw /healthz >/dev/null 2>&1; then well=$((well + 1)); else well=0; fi
+    crictl ps -a -q --state exited --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-controller-manager | grep -vxF "$old" >>"$at/exited" || :
+    if [ "$tries" -ge 180 ] || [ "$(sort -u "$at/exited" | wc -l)" -ge 2 ]; then return 1; fi
+  done
+}
+if cmp -s "$new" /etc/kubernetes/manifests/kube-controller-manager.yaml; then exit; fi
+mkdir -p /var/lib/landfall/working-manifests
+cat /etc/kubernetes/manifests/kube-controller-manager.yaml >/var/lib/landfall/working-manifests/.kube-controller-manager.yaml.landfall
+sync /var/lib/landfall/working-manifests/.kube-controller-manager.yaml.landfall
+mv -fT /var/lib/landfall/working-manifests/.kube-controller-manager.yaml.landfall /var/lib/landfall/working-manifests/kube-controller-manager.yaml
+:
+if run "$new"; then rm /var/lib/landfall/working-manifests/kube-controller-manager.yaml; exit; fi
+crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-controller-manager | head -n 1 | xargs -r crictl logs --tail 3 2>&1 | cut -c 1-900
+rm "$at/exited"
+run /var/lib/landfall/working-manifests/kube-controller-manager.yaml || echo 'it does not work with the old flags either'
+rm /var/lib/landfall/working-manifests/kube-controller-manager.yaml
+echo 'kube-controller-manager does not work with the new flags'
+exit 1
+}
+
+# ── settings/kube-scheduler: Set the flags of the scheduler
+# A change in cluster.yaml has no effect until the scheduler restarts with it. This happens on one control plane at a time. If it does not work with the new flags, it gets the old ones back and the run stops.
+read_1() {
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-scheduler.yaml; printf -- '--%s\n' bind-address profiling; echo manifest; cat /etc/kubernetes/manifests/kube-scheduler.yaml; } 2>/dev/null | awk '
+    function show(name) {
+      if (sub(/^\047/, "", flag)) { sub(/\047$/, "", flag); gsub(/\047\047/, "\047", flag) }
+      gsub(/[$][$]/, "$", flag); name = flag; sub(/=.*/, "", name)
+      if (flag != "" && name in ours) print flag
+      flag = ""
+    }
+    !begun { ours[$0] = 1; begun = $0 == "manifest"; next }
+    flag != "" && sub(/^      /, " ") { flag = flag $0; next }
+    { show() }
+    /^    - .?--/ { flag = substr($0, 7) }
+    END { show() }' | sort -t = -k 1,1 | grep . || echo 'only the flags of kubeadm'
+}
+want_1='--bind-address=0.0.0.0
+--profiling=false'
+make_1() {
+at=$(mktemp -d "${tmp:-/run}/manifest.XXXXXX")
+new=$at/kube-scheduler.yaml
+# kubeadm would copy proxy variables into the pods of the control plane.
+unset http_proxy HTTP_PROXY https_proxy HTTPS_PROXY no_proxy NO_PROXY all_proxy ALL_PROXY ftp_proxy FTP_PROXY
+KUBEADM_INIT_DRYRUN_DIR=$at kubeadm init phase control-plane scheduler --dry-run --config /etc/kubernetes/landfall/kubeadm.yaml >/dev/null
+flags() { sed -n 's/^ *- .\?--/--/p' "$1"; }
+flags "$new" >"$at/kept"
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-scheduler.yaml; sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' "$new"; echo --kubelet-certificate-authority; } >"$at/ours"
+if flags /etc/kubernetes/manifests/kube-scheduler.yaml | grep -vxFf "$at/kept" | cut -d = -f 1 | grep -vxFf "$at/ours" | sed 's/$/ was set by hand/' | grep .; then exit 1; fi
+umask 077
+# run MANIFEST: succeeds when a new container has been well for five seconds, and fails when one exits twice.
+run() {
+  old=$(crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-scheduler; echo none)
+  cat "$1" >/etc/kubernetes/manifests/.kube-scheduler.yaml.landfall
+sync /etc/kubernetes/manifests/.kube-scheduler.yaml.landfall
+mv -fT /etc/kubernetes/manifests/.kube-scheduler.yaml.landfall /etc/kubernetes/manifests/kube-scheduler.yaml
+  tries=0 well=0
+  while [ "$well" -lt 5 ]; do
+    sleep 1
+    tries=$((tries + 1))
+    if crictl ps -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-scheduler | grep -qvxF "$old" && timeout 10 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://127.0.0.1:10259 --insecure-skip-tls-verify get --raw /healthz >/dev/null 2>&1; then well=$((well + 1)); else well=0; fi
+    crictl ps -a -q --state exited --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-scheduler | grep -vxF "$old" >>"$at/exited" || :
+    if [ "$tries" -ge 180 ] || [ "$(sort -u "$at/exited" | wc -l)" -ge 2 ]; then return 1; fi
+  done
+}
+if cmp -s "$new" /etc/kubernetes/manifests/kube-scheduler.yaml; then exit; fi
+mkdir -p /var/lib/landfall/working-manifests
+cat /etc/kubernetes/manifests/kube-scheduler.yaml >/var/lib/landfall/working-manifests/.kube-scheduler.yaml.landfall
+sync /var/lib/landfall/working-manifests/.kube-scheduler.yaml.landfall
+mv -fT /var/lib/landfall/working-manifests/.kube-scheduler.yaml.landfall /var/lib/landfall/working-manifests/kube-scheduler.yaml
+:
+if run "$new"; then rm /var/lib/landfall/working-manifests/kube-scheduler.yaml; exit; fi
+crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-scheduler | head -n 1 | xargs -r crictl logs --tail 3 2>&1 | cut -c 1-900
+rm "$at/exited"
+run /var/lib/landfall/working-manifests/kube-scheduler.yaml || echo 'it does not work with the old flags either'
+rm /var/lib/landfall/working-manifests/kube-scheduler.yaml
+echo 'kube-scheduler does not work with the new flags'
+exit 1
 }
 
 # ── endpoint/no-former-name: Remove the old endpoint name

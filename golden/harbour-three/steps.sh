@@ -651,6 +651,8 @@ table inet landfall {
 		udp sport 547 udp dport 546 accept comment "DHCPv6"
 		ip saddr { 192.0.2.0/24 } tcp dport { 22, 22322 } accept comment "sshd"
 		ip saddr @nodes tcp dport 9100 accept comment "allowed in cluster.yaml"
+		ip saddr @nodes tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
+		ip saddr 10.244.0.0/16 tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
 		ip saddr { 192.0.2.0/24 } tcp dport 6443 accept comment "API server"
 		ip saddr @nodes tcp dport 6443 accept comment "API server, from nodes"
 		ip saddr @planes tcp dport 2379-2380 accept comment "etcd, from control planes"
@@ -723,6 +725,8 @@ table inet landfall {
 		udp sport 547 udp dport 546 accept comment "DHCPv6"
 		ip saddr { 192.0.2.0/24 } tcp dport { 22, 22322 } accept comment "sshd"
 		ip saddr @nodes tcp dport 9100 accept comment "allowed in cluster.yaml"
+		ip saddr @nodes tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
+		ip saddr 10.244.0.0/16 tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
 		ip saddr { 192.0.2.0/24 } tcp dport 6443 accept comment "API server"
 		ip saddr @nodes tcp dport 6443 accept comment "API server, from nodes"
 		ip saddr @planes tcp dport 2379-2380 accept comment "etcd, from control planes"
@@ -964,6 +968,8 @@ table inet landfall {
 		udp sport 547 udp dport 546 accept comment "DHCPv6"
 		ip saddr { 192.0.2.0/24 } tcp dport { 22, 22322 } accept comment "sshd"
 		ip saddr @nodes tcp dport 9100 accept comment "allowed in cluster.yaml"
+		ip saddr @nodes tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
+		ip saddr 10.244.0.0/16 tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
 		ip saddr { 192.0.2.0/24 } tcp dport 6443 accept comment "API server"
 		ip saddr @nodes tcp dport 6443 accept comment "API server, from nodes"
 		ip saddr @planes tcp dport 2379-2380 accept comment "etcd, from control planes"
@@ -1042,6 +1048,8 @@ table inet landfall {
 		udp sport 547 udp dport 546 accept comment "DHCPv6"
 		ip saddr { 192.0.2.0/24 } tcp dport { 22, 22322 } accept comment "sshd"
 		ip saddr @nodes tcp dport 9100 accept comment "allowed in cluster.yaml"
+		ip saddr @nodes tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
+		ip saddr 10.244.0.0/16 tcp dport { 2381, 10249, 10257, 10259 } accept comment "metrics"
 		ip saddr { 192.0.2.0/24 } tcp dport 6443 accept comment "API server"
 		ip saddr @nodes tcp dport 6443 accept comment "API server, from nodes"
 		ip saddr @planes tcp dport 2379-2380 accept comment "etcd, from control planes"
@@ -1068,6 +1076,102 @@ fi; exit 1; fi
 systemctl -q enable --now landfall-firewall.service
 }
 
+# ── secrets/key: Create the key for Secrets
+# By default, Secrets are in etcd and in each of its snapshots as plain text. The API server encrypts them with this key. Earlier keys stay in the file, so that older snapshots can be restored.
+read_1() {
+if ! sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | grep -q "^"v1-; then echo 'not created'
+elif gave encryption-keys; then echo created
+else echo 'another control plane needs it'; fi
+}
+want_1=created
+make_1() {
+if ! sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | grep -q "^"v1-; then
+  active=$(sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | head -n 1)
+  if [ -z "$active" ] && grep -qs -e --encryption-provider-config= /etc/kubernetes/manifests/kube-apiserver.yaml; then
+    echo 'the API server has had keys, but their file is missing'; exit 1
+  fi
+  keys=$(grep -s '^      - ' /etc/kubernetes/landfall/apiserver/encryption.yaml || echo '      - identity: {}'; printf '      - secretbox: {keys: [{name: v%s-%s, secret: "%s"}]}\n' 1 "$(od -An -N4 -tx1 /dev/urandom | tr -d ' ')" "$(head -c 32 /dev/urandom | base64)")
+  if [ -e /etc/kubernetes/manifests/kube-apiserver.yaml ] || [ -d /var/lib/etcd/member ]; then active=${active:-identity}
+  else active=v1-; printf '%s\n' "$keys" | sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' | grep "^$active" >/var/lib/landfall/secrets-purged; fi
+  key_file() {
+  cat <<'END'
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+END
+  printf '%s\n' "$keys" | grep -F -e " $1"
+  printf '%s\n' "$keys" | grep -vF -e " $1" | sort
+}
+umask 077
+mkdir -p /etc/kubernetes/landfall/apiserver
+key_file "$active" >/etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall
+sync /etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall
+mv -fT /etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall /etc/kubernetes/landfall/apiserver/encryption.yaml
+sync /etc/kubernetes/landfall/apiserver
+fi
+give encryption-keys "$(grep -s '^      - ' /etc/kubernetes/landfall/apiserver/encryption.yaml)"
+}
+
+# ── settings/metrics-guard: Close the metrics ports to other networks
+# Monitoring needs the metrics of etcd, kube-proxy, the controller manager and the scheduler. The first two answer without a login. Without this rule, every machine that reaches the host could read them.
+read_1() {
+if ! nft list chain inet landfall-metrics input 2>/dev/null | grep -q drop; then echo open
+elif ! [ -e /etc/systemd/system/multi-user.target.wants/landfall-metrics.service ]; then echo 'open after a reboot'
+elif cmp -s - /etc/kubernetes/landfall/metrics.nft <<'END'
+table inet landfall-metrics
+delete table inet landfall-metrics
+table inet landfall-metrics {
+  chain input {
+    type filter hook input priority filter; policy accept;
+    iif "lo" accept
+    ip saddr { 10.0.0.11, 10.0.0.12, 10.0.0.13, 10.0.0.21 } accept
+    ip saddr { 10.244.0.0/16 } accept
+    tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
+  }
+}
+END
+then echo 'open only to pods, nodes and metrics.from'
+else echo 'open to other addresses'; fi
+}
+want_1='open only to pods, nodes and metrics.from'
+make_1() {
+cat >/etc/kubernetes/landfall/.metrics.nft.landfall <<'END'
+table inet landfall-metrics
+delete table inet landfall-metrics
+table inet landfall-metrics {
+  chain input {
+    type filter hook input priority filter; policy accept;
+    iif "lo" accept
+    ip saddr { 10.0.0.11, 10.0.0.12, 10.0.0.13, 10.0.0.21 } accept
+    ip saddr { 10.244.0.0/16 } accept
+    tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
+  }
+}
+END
+nft -f /etc/kubernetes/landfall/.metrics.nft.landfall
+sync /etc/kubernetes/landfall/.metrics.nft.landfall
+mv -fT /etc/kubernetes/landfall/.metrics.nft.landfall /etc/kubernetes/landfall/metrics.nft
+cat >/etc/systemd/system/.landfall-metrics.service.landfall <<'END'
+[Unit]
+Description=Landfall: who may read the metrics of this host
+# nftables.service empties all tables when it starts.
+After=nftables.service
+PartOf=nftables.service
+Before=kubelet.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/usr/sbin/nft -f /etc/kubernetes/landfall/metrics.nft
+[Install]
+WantedBy=multi-user.target
+END
+sync /etc/systemd/system/.landfall-metrics.service.landfall
+mv -fT /etc/systemd/system/.landfall-metrics.service.landfall /etc/systemd/system/landfall-metrics.service
+systemctl -q enable --now landfall-metrics.service
+}
+
 # ── endpoint/held: Check that a host has 10.0.0.10
 # kubeadm writes the endpoint into every file it creates, and immediately connects to the API server through it. So a host must have the address before kubeadm starts.
 read_1() {
@@ -1087,6 +1191,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -1124,72 +1229,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
-etcd:
-  local:
-    dataDir: /var/lib/etcd
-    extraArgs:
-      - name: election-timeout
-        value: "1000"
-      - name: heartbeat-interval
-        value: "100"
-      - name: quota-backend-bytes
-        value: "8589934592"
----
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: systemd
-serverTLSBootstrap: true
-containerLogMaxSize: 50Mi
-containerLogMaxFiles: 5
----
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: nftables
-conntrack:
-  maxPerCore: 32768
-  min: 131072'
-make_1() {
-mkdir -p /etc/kubernetes/landfall
-umask 077
-cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
-# Written by Landfall: what kubeadm is told about harbour.
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-bootstrapTokens:
-  - ttl: 15m0s
-localAPIEndpoint:
-  advertiseAddress: 10.0.0.11
-  bindPort: 6443
-nodeRegistration:
-  name: cp-0
-  criSocket: unix:///var/run/crio/crio.sock
-  kubeletExtraArgs:
-    - name: node-ip
-      value: 10.0.0.11
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-clusterName: harbour
-kubernetesVersion: v1.36.3
-controlPlaneEndpoint: api.harbour.internal:6443
-networking:
-  podSubnet: 10.244.0.0/16
-  serviceSubnet: 10.96.0.0/16
-  dnsDomain: cluster.local
-certificateValidityPeriod: 8760h0m0s
-caCertificateValidityPeriod: 87600h0m0s
-apiServer:
-  certSANs:
-    - api.harbour.internal
-    - 10.0.0.10
-    - 10.0.0.11
-    - localhost
-    - 127.0.0.1
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
   extraArgs:
-    - name: kubelet-certificate-authority
-      value: /etc/kubernetes/pki/ca.crt
-    - name: shutdown-watch-termination-grace-period
-      value: 10s
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -1198,6 +1291,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 ---
@@ -1214,6 +1309,131 @@ mode: nftables
 conntrack:
   maxPerCore: 32768
   min: 131072
+metricsBindAddress: 0.0.0.0:10249'
+make_1() {
+mkdir -p /etc/kubernetes/landfall
+umask 077
+cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
+# Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+bootstrapTokens:
+  - ttl: 15m0s
+localAPIEndpoint:
+  advertiseAddress: 10.0.0.11
+  bindPort: 6443
+nodeRegistration:
+  name: cp-0
+  criSocket: unix:///var/run/crio/crio.sock
+  kubeletExtraArgs:
+    - name: node-ip
+      value: 10.0.0.11
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: harbour
+kubernetesVersion: v1.36.3
+controlPlaneEndpoint: api.harbour.internal:6443
+networking:
+  podSubnet: 10.244.0.0/16
+  serviceSubnet: 10.96.0.0/16
+  dnsDomain: cluster.local
+certificateValidityPeriod: 8760h0m0s
+caCertificateValidityPeriod: 87600h0m0s
+apiServer:
+  certSANs:
+    - api.harbour.internal
+    - 10.0.0.10
+    - 10.0.0.11
+    - localhost
+    - 127.0.0.1
+  extraArgs:
+    - name: kubelet-certificate-authority
+      value: /etc/kubernetes/pki/ca.crt
+    - name: shutdown-watch-termination-grace-period
+      value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      - name: election-timeout
+        value: "1000"
+      - name: heartbeat-interval
+        value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
+      - name: quota-backend-bytes
+        value: "8589934592"
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: systemd
+serverTLSBootstrap: true
+containerLogMaxSize: 50Mi
+containerLogMaxFiles: 5
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+conntrack:
+  maxPerCore: 32768
+  min: 131072
+metricsBindAddress: 0.0.0.0:10249
 END
 chmod 0600 /etc/kubernetes/landfall/.kubeadm.yaml.landfall
 chown root:root /etc/kubernetes/landfall/.kubeadm.yaml.landfall
@@ -1253,9 +1473,11 @@ rm -rf /run/landfall/apiserver
 # ── control-plane/kept-settings: Update kubeadm's configuration in the cluster
 # Joining nodes and upgrades use the configuration that kubeadm stores in the cluster, not cluster.yaml. Without this step, they would not get your later changes.
 read_1() {
-probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.harbour.internal|- 10.0.0.10|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' '
-  { gsub(/^ +|"/, ""); there[$0] = 1 }
+probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.harbour.internal|- 10.0.0.10|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: listen-metrics-urls|value: http://0.0.0.0:2381|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' -v records=apiServer:42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profilingcontrollerManager:4edcded2,bind-address,profilingscheduler:4edcded2,bind-address,profiling -v variable=LANDFALL_FLAGS '
+  /^[a-z]/ { section = $1 }
+  { gsub(/^ +|"/, ""); there[$0] = 1; if (last == variable) stored = stored section $2; last = $NF }
   END {
+    if (stored != records) { print "other flags for the control plane"; bad = 1 }
     n = split(wanted, w, "|")
     for (i = 1; i <= n; i++) if (!(w[i] in there)) { print "missing: " w[i]; bad = 1 }
     if (!bad) print "up to date"
@@ -1352,6 +1574,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -1389,72 +1612,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
-etcd:
-  local:
-    dataDir: /var/lib/etcd
-    extraArgs:
-      - name: election-timeout
-        value: "1000"
-      - name: heartbeat-interval
-        value: "100"
-      - name: quota-backend-bytes
-        value: "8589934592"
----
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: systemd
-serverTLSBootstrap: true
-containerLogMaxSize: 50Mi
-containerLogMaxFiles: 5
----
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: nftables
-conntrack:
-  maxPerCore: 32768
-  min: 131072'
-make_1() {
-mkdir -p /etc/kubernetes/landfall
-umask 077
-cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
-# Written by Landfall: what kubeadm is told about harbour.
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-bootstrapTokens:
-  - ttl: 15m0s
-localAPIEndpoint:
-  advertiseAddress: 10.0.0.12
-  bindPort: 6443
-nodeRegistration:
-  name: cp-1
-  criSocket: unix:///var/run/crio/crio.sock
-  kubeletExtraArgs:
-    - name: node-ip
-      value: 10.0.0.12
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-clusterName: harbour
-kubernetesVersion: v1.36.3
-controlPlaneEndpoint: api.harbour.internal:6443
-networking:
-  podSubnet: 10.244.0.0/16
-  serviceSubnet: 10.96.0.0/16
-  dnsDomain: cluster.local
-certificateValidityPeriod: 8760h0m0s
-caCertificateValidityPeriod: 87600h0m0s
-apiServer:
-  certSANs:
-    - api.harbour.internal
-    - 10.0.0.10
-    - 10.0.0.12
-    - localhost
-    - 127.0.0.1
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
   extraArgs:
-    - name: kubelet-certificate-authority
-      value: /etc/kubernetes/pki/ca.crt
-    - name: shutdown-watch-termination-grace-period
-      value: 10s
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -1463,6 +1674,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 ---
@@ -1479,6 +1692,131 @@ mode: nftables
 conntrack:
   maxPerCore: 32768
   min: 131072
+metricsBindAddress: 0.0.0.0:10249'
+make_1() {
+mkdir -p /etc/kubernetes/landfall
+umask 077
+cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
+# Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+bootstrapTokens:
+  - ttl: 15m0s
+localAPIEndpoint:
+  advertiseAddress: 10.0.0.12
+  bindPort: 6443
+nodeRegistration:
+  name: cp-1
+  criSocket: unix:///var/run/crio/crio.sock
+  kubeletExtraArgs:
+    - name: node-ip
+      value: 10.0.0.12
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: harbour
+kubernetesVersion: v1.36.3
+controlPlaneEndpoint: api.harbour.internal:6443
+networking:
+  podSubnet: 10.244.0.0/16
+  serviceSubnet: 10.96.0.0/16
+  dnsDomain: cluster.local
+certificateValidityPeriod: 8760h0m0s
+caCertificateValidityPeriod: 87600h0m0s
+apiServer:
+  certSANs:
+    - api.harbour.internal
+    - 10.0.0.10
+    - 10.0.0.12
+    - localhost
+    - 127.0.0.1
+  extraArgs:
+    - name: kubelet-certificate-authority
+      value: /etc/kubernetes/pki/ca.crt
+    - name: shutdown-watch-termination-grace-period
+      value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      - name: election-timeout
+        value: "1000"
+      - name: heartbeat-interval
+        value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
+      - name: quota-backend-bytes
+        value: "8589934592"
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: systemd
+serverTLSBootstrap: true
+containerLogMaxSize: 50Mi
+containerLogMaxFiles: 5
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+conntrack:
+  maxPerCore: 32768
+  min: 131072
+metricsBindAddress: 0.0.0.0:10249
 END
 chmod 0600 /etc/kubernetes/landfall/.kubeadm.yaml.landfall
 chown root:root /etc/kubernetes/landfall/.kubeadm.yaml.landfall
@@ -1607,6 +1945,7 @@ for family in -4 -6; do
 done
 if command -v nft >/dev/null 2>&1; then
   nft delete table arp calico-arp 2>/dev/null || :
+  nft delete table inet kube-network-policies 2>/dev/null || :
   for family in ip ip6; do
     for table in kube-proxy calico; do nft delete table "$family" "$table" 2>/dev/null || :; done
     case $family in ip) tool=iptables-nft ;; *) tool=ip6tables-nft ;; esac
@@ -2600,6 +2939,76 @@ probe served_certificate
 }
 want_1='signed by the cluster'
 
+# ── settings/kube-apiserver: Set the flags of the API server
+# A change in cluster.yaml has no effect until the API server restarts with it. This happens on one control plane at a time. If it does not work with the new flags, it gets the old ones back and the run stops.
+read_1() {
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-apiserver.yaml; printf -- '--%s\n' admission-control-config-file audit-log-maxage audit-log-maxbackup audit-log-maxsize audit-log-path audit-policy-file default-not-ready-toleration-seconds default-unreachable-toleration-seconds encryption-provider-config encryption-provider-config-automatic-reload profiling; echo manifest; cat /etc/kubernetes/manifests/kube-apiserver.yaml; } 2>/dev/null | awk '
+    function show(name) {
+      if (sub(/^\047/, "", flag)) { sub(/\047$/, "", flag); gsub(/\047\047/, "\047", flag) }
+      gsub(/[$][$]/, "$", flag); name = flag; sub(/=.*/, "", name)
+      if (flag != "" && name in ours) print flag
+      flag = ""
+    }
+    !begun { ours[$0] = 1; begun = $0 == "manifest"; next }
+    flag != "" && sub(/^      /, " ") { flag = flag $0; next }
+    { show() }
+    /^    - .?--/ { flag = substr($0, 7) }
+    END { show() }' | sort -t = -k 1,1 | grep . || echo 'only the flags of kubeadm'
+}
+want_1='--admission-control-config-file=/etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+--audit-log-maxage=30
+--audit-log-maxbackup=10
+--audit-log-maxsize=100
+--audit-log-path=/var/log/kubernetes-audit/audit.log
+--audit-policy-file=/etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+--default-not-ready-toleration-seconds=60
+--default-unreachable-toleration-seconds=60
+--encryption-provider-config=/etc/kubernetes/landfall/apiserver/encryption.yaml
+--encryption-provider-config-automatic-reload=true
+--profiling=false'
+make_1() {
+at=$(mktemp -d "${tmp:-/run}/manifest.XXXXXX")
+new=$at/kube-apiserver.yaml
+KUBEADM_INIT_DRYRUN_DIR=$at kubeadm init phase control-plane apiserver --dry-run --config /etc/kubernetes/landfall/kubeadm.yaml >/dev/null
+flags() { sed -n 's/^ *- .\?--/--/p' "$1"; }
+flags "$new" >"$at/kept"
+{ sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' /etc/kubernetes/manifests/kube-apiserver.yaml; sed -n '/name: LANDFALL_FLAGS$/{n;s/^[^,]*//;s/,/\n--/gp}' "$new"; echo --kubelet-certificate-authority; } >"$at/ours"
+if flags /etc/kubernetes/manifests/kube-apiserver.yaml | grep -vxFf "$at/kept" | cut -d = -f 1 | grep -vxFf "$at/ours" | sed 's/$/ was set by hand/' | grep .; then exit 1; fi
+umask 077
+# run MANIFEST: succeeds when a new container has been well for five seconds, and fails when one exits twice.
+run() {
+  old=$(crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver; echo none)
+  cat "$1" >/etc/kubernetes/manifests/.kube-apiserver.yaml.landfall
+sync /etc/kubernetes/manifests/.kube-apiserver.yaml.landfall
+mv -fT /etc/kubernetes/manifests/.kube-apiserver.yaml.landfall /etc/kubernetes/manifests/kube-apiserver.yaml
+  tries=0 well=0
+  while [ "$well" -lt 5 ]; do
+    sleep 1
+    tries=$((tries + 1))
+    if crictl ps -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | grep -qvxF "$old" && timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get --raw /readyz >/dev/null 2>&1; then well=$((well + 1)); else well=0; fi
+    crictl ps -a -q --state exited --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | grep -vxF "$old" >>"$at/exited" || :
+    if [ "$tries" -ge 180 ] || [ "$(sort -u "$at/exited" | wc -l)" -ge 2 ]; then return 1; fi
+  done
+}
+if cmp -s "$new" /etc/kubernetes/manifests/kube-apiserver.yaml; then exit; fi
+mkdir -p /var/lib/landfall/working-manifests
+cat /etc/kubernetes/manifests/kube-apiserver.yaml >/var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall
+sync /var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall
+mv -fT /var/lib/landfall/working-manifests/.kube-apiserver.yaml.landfall /var/lib/landfall/working-manifests/kube-apiserver.yaml
+if [ -n "$(ip -o addr show to 10.0.0.10/32)" ]; then
+  if [ -n "$(ip -o addr show to 10.0.0.10/32)" ]; then ip addr replace 10.0.0.10/32 dev lo scope host valid_lft 3 preferred_lft 0; fi
+systemctl stop keepalived
+  systemctl start keepalived
+fi
+if run "$new"; then rm /var/lib/landfall/working-manifests/kube-apiserver.yaml; exit; fi
+crictl ps -a -q --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.container.name=kube-apiserver | head -n 1 | xargs -r crictl logs --tail 3 2>&1 | cut -c 1-900
+rm "$at/exited"
+run /var/lib/landfall/working-manifests/kube-apiserver.yaml || echo 'it does not work with the old flags either'
+rm /var/lib/landfall/working-manifests/kube-apiserver.yaml
+echo 'kube-apiserver does not work with the new flags'
+exit 1
+}
+
 # ── endpoint/in-pods: Update the endpoint address in pods
 # A pod in the host network gets a copy of /etc/hosts when it starts, and keeps it. If the address of the endpoint changes later, the pod still uses the old one. It loses the API server when the machine with that address is gone.
 read_1() {
@@ -2853,6 +3262,150 @@ make_1() {
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl taint node cp-0 node-role.kubernetes.io/control-plane:NoSchedule --overwrite
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl taint node cp-1 node-role.kubernetes.io/control-plane:NoSchedule --overwrite
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl taint node cp-2 node-role.kubernetes.io/control-plane:NoSchedule --overwrite
+}
+
+# ── secrets/active: Encrypt Secrets with the key
+# An API server writes Secrets with the first key in its file. The order changes only when all API servers can read with that key. Otherwise requests for Secrets would fail on some of them.
+read_1() {
+sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | head -n 1 | sed 's/-.*//' | grep . || echo 'no key'
+}
+want_1=v1
+make_1() {
+names=$(sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null)
+keys=$(grep -s '^      - ' /etc/kubernetes/landfall/apiserver/encryption.yaml)
+key_file() {
+  cat <<'END'
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+END
+  printf '%s\n' "$keys" | grep -F -e " $1"
+  printf '%s\n' "$keys" | grep -vF -e " $1" | sort
+}
+sums=$(for first in $names; do key_file "$first" | sha256sum | cut -c 1-64; done)
+for server in cp-0=https://10.0.0.11:6443 cp-1=https://10.0.0.12:6443 cp-2=https://10.0.0.13:6443; do
+  tries=0
+  until timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --server="${server#*=}" get --raw /metrics 2>/dev/null | grep '^apiserver_encryption_config_controller_last_config_info' | grep -qF -e "$sums"; do
+    if [ "$tries" -eq 0 ]; then echo "waiting up to a minute until the API server of ${server%%=*} reads its keys"; fi
+    tries=$((tries + 1))
+    if [ "$tries" -ge 50 ]; then echo "the API server of ${server%%=*} has not loaded the keys"; exit 1; fi
+    sleep 3
+  done
+done
+active=v1-
+rm -f /var/lib/landfall/secrets-purged
+key_file() {
+  cat <<'END'
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+END
+  printf '%s\n' "$keys" | grep -F -e " $1"
+  printf '%s\n' "$keys" | grep -vF -e " $1" | sort
+}
+umask 077
+mkdir -p /etc/kubernetes/landfall/apiserver
+key_file "$active" >/etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall
+sync /etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall
+mv -fT /etc/kubernetes/landfall/apiserver/.encryption.yaml.landfall /etc/kubernetes/landfall/apiserver/encryption.yaml
+sync /etc/kubernetes/landfall/apiserver
+}
+
+# ── secrets/rewritten: Write all Secrets again
+# A Secret stays in etcd as it was last written: in plain text, or with an old key. An empty patch stores it with the present key, and does not change its content.
+read_1() {
+active=$(sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | head -n 1)
+case $(probe configured | head -n 1) in
+  '') echo 'the API server does not answer' ;;
+  "key|$active"*) echo 'all written with the present key' ;;
+  *) echo 'some may be older than the key' ;;
+esac
+}
+want_1='all written with the present key'
+again_1='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
+make_1() {
+active=$(sed -n -e 's/.*{name: \([^,]*\),.*/\1/p' -e 's/^ *- identity: .*/identity/p' /etc/kubernetes/landfall/apiserver/encryption.yaml 2>/dev/null | head -n 1)
+keys=$(grep -s '^      - ' /etc/kubernetes/landfall/apiserver/encryption.yaml)
+key_file() {
+  cat <<'END'
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+END
+  printf '%s\n' "$keys" | grep -F -e " $1"
+  printf '%s\n' "$keys" | grep -vF -e " $1" | sort
+}
+sums=$(for first in $active; do key_file "$first" | sha256sum | cut -c 1-64; done)
+for server in cp-0=https://10.0.0.11:6443 cp-1=https://10.0.0.12:6443 cp-2=https://10.0.0.13:6443; do
+  tries=0
+  until timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --server="${server#*=}" get --raw /metrics 2>/dev/null | grep '^apiserver_encryption_config_controller_last_config_info' | grep -qF -e "$sums"; do
+    if [ "$tries" -eq 0 ]; then echo "waiting up to a minute until the API server of ${server%%=*} reads its keys"; fi
+    tries=$((tries + 1))
+    if [ "$tries" -ge 50 ]; then echo "the API server of ${server%%=*} has not loaded the keys"; exit 1; fi
+    sleep 3
+  done
+done
+timeout 3600 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --request-timeout=60s -n kube-system delete configmap landfall-encryption --ignore-not-found
+all=$(timeout 3600 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --request-timeout=60s get secrets -A --no-headers --ignore-not-found)
+if [ -n "$all" ]; then
+  echo "writing $(echo "$all" | wc -l) Secrets"
+  said=$(echo "$all" | awk '{ printf "---\napiVersion: v1\nkind: Secret\nmetadata: {namespace: \"%s\", name: \"%s\"}\n", $1, $2 }' |
+    timeout 3600 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --request-timeout=60s patch -f - --type=merge -p '{}' 2>&1 >/dev/null) || {
+    # A Secret may have been deleted meanwhile.
+    if printf '%s\n' "$said" | grep -v -e '(NotFound)' -e '^Warning: '; then exit 1; fi
+  }
+fi
+# Unless the cluster has had this key from its start, etcd now has older versions. A new value tells secrets/purged.
+if [ -e /etc/kubernetes/landfall/recovered ] || ! grep -qsxF "$active" /var/lib/landfall/secrets-purged; then active=$active@$(date -u +%FT%TZ); fi
+timeout 3600 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --request-timeout=60s -n kube-system create configmap landfall-encryption --from-literal=key="$active"
+}
+
+# ── etcd/settings: Set etcd's size limit, timeouts and metrics
+# By default etcd refuses writes when its database has 2 GB, and the cluster becomes read-only. With timeouts that do not suit the network, the members elect new leaders again and again. etcd must restart to change them: one control plane at a time, and only while all members are healthy.
+read_1() {
+if pid=$(pgrep -xo etcd); then
+  tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's/^--\(election-timeout\|heartbeat-interval\|listen-metrics-urls\|quota-backend-bytes\)=/\1: /p' | sort
+  [ "$(probe api)" = ok ] || echo 'the API server is not ready'
+else echo 'etcd does not run'; fi
+}
+want_1='election-timeout: 1000
+heartbeat-interval: 100
+listen-metrics-urls: http://0.0.0.0:2381
+quota-backend-bytes: 8589934592'
+make_1() {
+awk -v words='--election-timeout=1000 --heartbeat-interval=100 --listen-metrics-urls=http://0.0.0.0:2381 --quota-backend-bytes=8589934592' -v ours='^    - --(election-timeout|heartbeat-interval|listen-metrics-urls|quota-backend-bytes)=' '
+  $0 ~ ours { next }
+  { print }
+  $0 == "    - etcd" { n = split(words, word, " "); for (i = 1; i <= n; i++) print "    - " word[i]; told = 1 }
+  END { exit !told }' /etc/kubernetes/manifests/etcd.yaml >/etc/kubernetes/manifests/.etcd.yaml.landfall
+if cmp -s /etc/kubernetes/manifests/.etcd.yaml.landfall /etc/kubernetes/manifests/etcd.yaml; then
+  rm -f /etc/kubernetes/manifests/.etcd.yaml.landfall
+else
+  etcd=$(crictl ps -q --state Running --label io.kubernetes.container.name=etcd | head -n 1)
+if [ -z "$etcd" ]; then echo 'etcd does not run'; exit 1; fi
+tries=0
+until timeout 20 crictl exec "$etcd" etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/pki/etcd/ca.crt --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --key=/etc/kubernetes/pki/etcd/healthcheck-client.key endpoint health --cluster >/dev/null 2>&1; do
+  tries=$((tries + 1))
+  if [ "$tries" -ge 30 ]; then echo 'another member of etcd is not healthy, so this one is not restarted'; exit 1; fi
+  sleep 2
+done
+  if [ -n "$(ip -o addr show to 10.0.0.10/32)" ]; then
+  if [ -n "$(ip -o addr show to 10.0.0.10/32)" ]; then ip addr replace 10.0.0.10/32 dev lo scope host valid_lft 3 preferred_lft 0; fi
+systemctl stop keepalived
+  systemctl start keepalived
+fi
+  chmod 0600 /etc/kubernetes/manifests/.etcd.yaml.landfall
+  sync /etc/kubernetes/manifests/.etcd.yaml.landfall
+mv -fT /etc/kubernetes/manifests/.etcd.yaml.landfall /etc/kubernetes/manifests/etcd.yaml
+  # kubelet reports the end of the old etcd to its API server before it starts the new one. Without etcd that API server hangs, and would delay this by half a minute.
+  crictl ps -q --state Running --label io.kubernetes.container.name=kube-apiserver | xargs -r crictl stop --timeout 2 >/dev/null || :
+fi
 }
 
 # ── network/nodes-ready: Wait until every node is Ready

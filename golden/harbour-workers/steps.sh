@@ -263,6 +263,64 @@ knock worker-0 10.0.0.21
 knock worker-1 10.0.0.22
 }
 
+# ── settings/metrics-guard: Close the metrics ports to other networks
+# Monitoring needs the metrics of etcd, kube-proxy, the controller manager and the scheduler. The first two answer without a login. Without this rule, every machine that reaches the host could read them.
+read_1() {
+if ! nft list chain inet landfall-metrics input 2>/dev/null | grep -q drop; then echo open
+elif ! [ -e /etc/systemd/system/multi-user.target.wants/landfall-metrics.service ]; then echo 'open after a reboot'
+elif cmp -s - /etc/kubernetes/landfall/metrics.nft <<'END'
+table inet landfall-metrics
+delete table inet landfall-metrics
+table inet landfall-metrics {
+  chain input {
+    type filter hook input priority filter; policy accept;
+    iif "lo" accept
+    ip saddr { 10.0.0.11, 10.0.0.21, 10.0.0.22 } accept
+    ip saddr { 10.244.0.0/16 } accept
+    tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
+  }
+}
+END
+then echo 'open only to pods, nodes and metrics.from'
+else echo 'open to other addresses'; fi
+}
+want_1='open only to pods, nodes and metrics.from'
+make_1() {
+cat >/etc/kubernetes/landfall/.metrics.nft.landfall <<'END'
+table inet landfall-metrics
+delete table inet landfall-metrics
+table inet landfall-metrics {
+  chain input {
+    type filter hook input priority filter; policy accept;
+    iif "lo" accept
+    ip saddr { 10.0.0.11, 10.0.0.21, 10.0.0.22 } accept
+    ip saddr { 10.244.0.0/16 } accept
+    tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
+  }
+}
+END
+nft -f /etc/kubernetes/landfall/.metrics.nft.landfall
+sync /etc/kubernetes/landfall/.metrics.nft.landfall
+mv -fT /etc/kubernetes/landfall/.metrics.nft.landfall /etc/kubernetes/landfall/metrics.nft
+cat >/etc/systemd/system/.landfall-metrics.service.landfall <<'END'
+[Unit]
+Description=Landfall: who may read the metrics of this host
+# nftables.service empties all tables when it starts.
+After=nftables.service
+PartOf=nftables.service
+Before=kubelet.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/usr/sbin/nft -f /etc/kubernetes/landfall/metrics.nft
+[Install]
+WantedBy=multi-user.target
+END
+sync /etc/systemd/system/.landfall-metrics.service.landfall
+mv -fT /etc/systemd/system/.landfall-metrics.service.landfall /etc/systemd/system/landfall-metrics.service
+systemctl -q enable --now landfall-metrics.service
+}
+
 # ── control-plane/kubeadm-config: Write the kubeadm configuration
 # kubeadm chooses every value that its configuration does not set: the newest version on the internet, the address of the default route, networks that may already be in use. This file sets them, and later upgrades use it again.
 read_1() {
@@ -270,6 +328,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -306,71 +365,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
-etcd:
-  local:
-    dataDir: /var/lib/etcd
-    extraArgs:
-      - name: election-timeout
-        value: "1000"
-      - name: heartbeat-interval
-        value: "100"
-      - name: quota-backend-bytes
-        value: "8589934592"
----
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: systemd
-serverTLSBootstrap: true
-containerLogMaxSize: 50Mi
-containerLogMaxFiles: 5
----
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: nftables
-conntrack:
-  maxPerCore: 32768
-  min: 131072'
-make_1() {
-mkdir -p /etc/kubernetes/landfall
-umask 077
-cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
-# Written by Landfall: what kubeadm is told about harbour.
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-bootstrapTokens:
-  - ttl: 15m0s
-localAPIEndpoint:
-  advertiseAddress: 10.0.0.11
-  bindPort: 6443
-nodeRegistration:
-  name: cp-0
-  criSocket: unix:///var/run/crio/crio.sock
-  kubeletExtraArgs:
-    - name: node-ip
-      value: 10.0.0.11
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-clusterName: harbour
-kubernetesVersion: v1.36.3
-controlPlaneEndpoint: api.harbour.internal:6443
-networking:
-  podSubnet: 10.244.0.0/16
-  serviceSubnet: 10.96.0.0/16
-  dnsDomain: cluster.local
-certificateValidityPeriod: 8760h0m0s
-caCertificateValidityPeriod: 87600h0m0s
-apiServer:
-  certSANs:
-    - api.harbour.internal
-    - 10.0.0.11
-    - localhost
-    - 127.0.0.1
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
   extraArgs:
-    - name: kubelet-certificate-authority
-      value: /etc/kubernetes/pki/ca.crt
-    - name: shutdown-watch-termination-grace-period
-      value: 10s
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -379,6 +427,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 ---
@@ -395,6 +445,130 @@ mode: nftables
 conntrack:
   maxPerCore: 32768
   min: 131072
+metricsBindAddress: 0.0.0.0:10249'
+make_1() {
+mkdir -p /etc/kubernetes/landfall
+umask 077
+cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
+# Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+bootstrapTokens:
+  - ttl: 15m0s
+localAPIEndpoint:
+  advertiseAddress: 10.0.0.11
+  bindPort: 6443
+nodeRegistration:
+  name: cp-0
+  criSocket: unix:///var/run/crio/crio.sock
+  kubeletExtraArgs:
+    - name: node-ip
+      value: 10.0.0.11
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: harbour
+kubernetesVersion: v1.36.3
+controlPlaneEndpoint: api.harbour.internal:6443
+networking:
+  podSubnet: 10.244.0.0/16
+  serviceSubnet: 10.96.0.0/16
+  dnsDomain: cluster.local
+certificateValidityPeriod: 8760h0m0s
+caCertificateValidityPeriod: 87600h0m0s
+apiServer:
+  certSANs:
+    - api.harbour.internal
+    - 10.0.0.11
+    - localhost
+    - 127.0.0.1
+  extraArgs:
+    - name: kubelet-certificate-authority
+      value: /etc/kubernetes/pki/ca.crt
+    - name: shutdown-watch-termination-grace-period
+      value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      - name: election-timeout
+        value: "1000"
+      - name: heartbeat-interval
+        value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
+      - name: quota-backend-bytes
+        value: "8589934592"
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: systemd
+serverTLSBootstrap: true
+containerLogMaxSize: 50Mi
+containerLogMaxFiles: 5
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+conntrack:
+  maxPerCore: 32768
+  min: 131072
+metricsBindAddress: 0.0.0.0:10249
 END
 chmod 0600 /etc/kubernetes/landfall/.kubeadm.yaml.landfall
 chown root:root /etc/kubernetes/landfall/.kubeadm.yaml.landfall

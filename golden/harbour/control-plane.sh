@@ -104,7 +104,7 @@ timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0
 
 probe_kept_in_cluster() {
 [ "$(probe api)" = ok ] || return 0
-timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get --ignore-not-found ConfigMap/kubeadm-config ConfigMap/kubelet-config ConfigMap/coredns ConfigMap/kube-proxy ClusterRoleBinding/kubeadm:cluster-admins Deployment/coredns Service/kube-dns DaemonSet/kube-proxy ConfigMap/landfall-applied -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}{"\n"}{end}answered{"\n"}{.items[?(@.metadata.name=="kubeadm-config")].data.ClusterConfiguration}{"\n"}{.items[?(@.metadata.name=="kubelet-config")].data.kubelet}{"\n"}proxied{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.kubeconfig\.conf}{"\n"}written|{.items[?(@.metadata.name=="kube-proxy")].metadata.annotations.landfall/kubeconfig-written}|{.items[?(@.metadata.name=="kube-proxy")].spec.template.metadata.annotations.landfall/kubeconfig-written}{"\n"}recorded{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.history}{"\n"}spec{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.cluster\.yaml}'
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get --ignore-not-found ConfigMap/kubeadm-config ConfigMap/kubelet-config ConfigMap/coredns ConfigMap/kube-proxy ClusterRoleBinding/kubeadm:cluster-admins Deployment/coredns Service/kube-dns DaemonSet/kube-proxy ConfigMap/landfall-encryption PodDisruptionBudget/landfall-coredns ConfigMap/landfall-applied -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}{"\n"}{end}answered{"\n"}{.items[?(@.metadata.name=="kubeadm-config")].data.ClusterConfiguration}{"\n"}{.items[?(@.metadata.name=="kubelet-config")].data.kubelet}{"\n"}proxied{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.kubeconfig\.conf}{"\n"}written|{.items[?(@.metadata.name=="kube-proxy")].metadata.annotations.landfall/kubeconfig-written}|{.items[?(@.metadata.name=="kube-proxy")].spec.template.metadata.annotations.landfall/kubeconfig-written}{"\n"}configured{"\n"}key|{.items[?(@.metadata.name=="landfall-encryption")].data.key}{"\n"}dns|{.items[?(@.metadata.name=="coredns")].spec.replicas}|{.items[?(@.metadata.name=="coredns")].spec.template.spec.topologySpreadConstraints[*].topologyKey}|{.items[?(@.metadata.name=="landfall-coredns")].spec.maxUnavailable}{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.config\.conf}{"\n"}recorded{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.history}{"\n"}spec{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.cluster\.yaml}'
 }
 
 probe_cluster_objects() {
@@ -135,6 +135,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -172,72 +173,60 @@ apiServer:
       value: /etc/kubernetes/pki/ca.crt
     - name: shutdown-watch-termination-grace-period
       value: 10s
-etcd:
-  local:
-    dataDir: /var/lib/etcd
-    extraArgs:
-      - name: election-timeout
-        value: "1000"
-      - name: heartbeat-interval
-        value: "100"
-      - name: quota-backend-bytes
-        value: "8589934592"
----
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: systemd
-serverTLSBootstrap: true
-containerLogMaxSize: 50Mi
-containerLogMaxFiles: 5
----
-apiVersion: kubeproxy.config.k8s.io/v1alpha1
-kind: KubeProxyConfiguration
-mode: nftables
-conntrack:
-  maxPerCore: 32768
-  min: 131072'
-make_1() {
-mkdir -p /etc/kubernetes/landfall
-umask 077
-cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
-# Written by Landfall: what kubeadm is told about harbour.
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-bootstrapTokens:
-  - ttl: 15m0s
-localAPIEndpoint:
-  advertiseAddress: 10.0.0.11
-  bindPort: 6443
-nodeRegistration:
-  name: cp-0
-  criSocket: unix:///var/run/crio/crio.sock
-  taints: []
-  kubeletExtraArgs:
-    - name: node-ip
-      value: 10.0.0.11
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: ClusterConfiguration
-clusterName: harbour
-kubernetesVersion: v1.36.3
-controlPlaneEndpoint: api.harbour.internal:6443
-networking:
-  podSubnet: 10.244.0.0/16
-  serviceSubnet: 10.96.0.0/16
-  dnsDomain: cluster.local
-certificateValidityPeriod: 8760h0m0s
-caCertificateValidityPeriod: 87600h0m0s
-apiServer:
-  certSANs:
-    - api.harbour.internal
-    - 10.0.0.11
-    - localhost
-    - 127.0.0.1
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
   extraArgs:
-    - name: kubelet-certificate-authority
-      value: /etc/kubernetes/pki/ca.crt
-    - name: shutdown-watch-termination-grace-period
-      value: 10s
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
 etcd:
   local:
     dataDir: /var/lib/etcd
@@ -246,6 +235,8 @@ etcd:
         value: "1000"
       - name: heartbeat-interval
         value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
       - name: quota-backend-bytes
         value: "8589934592"
 ---
@@ -262,6 +253,131 @@ mode: nftables
 conntrack:
   maxPerCore: 32768
   min: 131072
+metricsBindAddress: 0.0.0.0:10249'
+make_1() {
+mkdir -p /etc/kubernetes/landfall
+umask 077
+cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
+# Written by Landfall: what kubeadm is told about harbour.
+# defaults: 2
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+bootstrapTokens:
+  - ttl: 15m0s
+localAPIEndpoint:
+  advertiseAddress: 10.0.0.11
+  bindPort: 6443
+nodeRegistration:
+  name: cp-0
+  criSocket: unix:///var/run/crio/crio.sock
+  taints: []
+  kubeletExtraArgs:
+    - name: node-ip
+      value: 10.0.0.11
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: harbour
+kubernetesVersion: v1.36.3
+controlPlaneEndpoint: api.harbour.internal:6443
+networking:
+  podSubnet: 10.244.0.0/16
+  serviceSubnet: 10.96.0.0/16
+  dnsDomain: cluster.local
+certificateValidityPeriod: 8760h0m0s
+caCertificateValidityPeriod: 87600h0m0s
+apiServer:
+  certSANs:
+    - api.harbour.internal
+    - 10.0.0.11
+    - localhost
+    - 127.0.0.1
+  extraArgs:
+    - name: kubelet-certificate-authority
+      value: /etc/kubernetes/pki/ca.crt
+    - name: shutdown-watch-termination-grace-period
+      value: 10s
+    - name: admission-control-config-file
+      value: /etc/kubernetes/landfall/apiserver/admission-3b8aa738.yaml
+    - name: audit-log-maxage
+      value: "30"
+    - name: audit-log-maxbackup
+      value: "10"
+    - name: audit-log-maxsize
+      value: "100"
+    - name: audit-log-path
+      value: /var/log/kubernetes-audit/audit.log
+    - name: audit-policy-file
+      value: /etc/kubernetes/landfall/apiserver/audit-e2dd9aac.yaml
+    - name: default-not-ready-toleration-seconds
+      value: "60"
+    - name: default-unreachable-toleration-seconds
+      value: "60"
+    - name: encryption-provider-config
+      value: /etc/kubernetes/landfall/apiserver/encryption.yaml
+    - name: encryption-provider-config-automatic-reload
+      value: "true"
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profiling
+  extraVolumes:
+    - name: landfall
+      hostPath: /etc/kubernetes/landfall/apiserver
+      readOnly: true
+      mountPath: /etc/kubernetes/landfall/apiserver
+      pathType: DirectoryOrCreate
+    - name: audit
+      hostPath: /var/log/kubernetes-audit
+      readOnly: false
+      mountPath: /var/log/kubernetes-audit
+      pathType: DirectoryOrCreate
+controllerManager:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+scheduler:
+  extraArgs:
+    - name: bind-address
+      value: 0.0.0.0
+    - name: profiling
+      value: "false"
+  extraEnvs:
+    - name: LANDFALL_FLAGS
+      value: 4edcded2,bind-address,profiling
+etcd:
+  local:
+    dataDir: /var/lib/etcd
+    extraArgs:
+      - name: election-timeout
+        value: "1000"
+      - name: heartbeat-interval
+        value: "100"
+      - name: listen-metrics-urls
+        value: http://0.0.0.0:2381
+      - name: quota-backend-bytes
+        value: "8589934592"
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: systemd
+serverTLSBootstrap: true
+containerLogMaxSize: 50Mi
+containerLogMaxFiles: 5
+---
+apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+mode: nftables
+conntrack:
+  maxPerCore: 32768
+  min: 131072
+metricsBindAddress: 0.0.0.0:10249
 END
 chmod 0600 /etc/kubernetes/landfall/.kubeadm.yaml.landfall
 chown root:root /etc/kubernetes/landfall/.kubeadm.yaml.landfall
@@ -590,9 +706,11 @@ after_13=5
 # ── 14 control-plane/kept-settings: Update kubeadm's configuration in the cluster
 # Joining nodes and upgrades use the configuration that kubeadm stores in the cluster, not cluster.yaml. Without this step, they would not get your later changes.
 read_14() {
-probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.harbour.internal|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' '
-  { gsub(/^ +|"/, ""); there[$0] = 1 }
+probe kubeadm_settings | awk -v wanted='certificateValidityPeriod: 8760h0m0s|- api.harbour.internal|- localhost|- 127.0.0.1|- name: kubelet-certificate-authority|- name: shutdown-watch-termination-grace-period|- name: election-timeout|value: 1000|- name: heartbeat-interval|value: 100|- name: listen-metrics-urls|value: http://0.0.0.0:2381|- name: quota-backend-bytes|value: 8589934592|serverTLSBootstrap: true' -v records=apiServer:42fcc4c1,admission-control-config-file,audit-log-maxage,audit-log-maxbackup,audit-log-maxsize,audit-log-path,audit-policy-file,default-not-ready-toleration-seconds,default-unreachable-toleration-seconds,encryption-provider-config,encryption-provider-config-automatic-reload,profilingcontrollerManager:4edcded2,bind-address,profilingscheduler:4edcded2,bind-address,profiling -v variable=LANDFALL_FLAGS '
+  /^[a-z]/ { section = $1 }
+  { gsub(/^ +|"/, ""); there[$0] = 1; if (last == variable) stored = stored section $2; last = $NF }
   END {
+    if (stored != records) { print "other flags for the control plane"; bad = 1 }
     n = split(wanted, w, "|")
     for (i = 1; i <= n; i++) if (!(w[i] in there)) { print "missing: " w[i]; bad = 1 }
     if (!bad) print "up to date"

@@ -84,14 +84,25 @@ step() {
   else missed "$n"; say "$n" wrong "$(b64 "$reading")" "$(note)"; if [ -z "$stopped" ]; then stopped=check; fi; fi
 }
 
-# ── 1 disk/written: Write all new files to disk
-# Linux keeps new files in memory for about half a minute before it writes them. kubelet has just pulled images and received its certificate. A power cut in this half minute leaves them empty, and the node does not start again.
+# ── 1 settings/file-modes: Let only root read keys and settings
+# Keys and kubeconfigs that were copied or restored by hand are often readable by all users. Each user of the host could then act as an administrator of the cluster.
 read_1() {
+if [ -e /var/lib/kubelet/config.yaml ]; then find -H /etc/kubernetes/*.conf /etc/kubernetes/manifests/*.yaml /etc/kubernetes/pki/*.key /etc/kubernetes/pki/etcd/*.key /etc/kubernetes/landfall/apiserver/* /var/lib/kubelet/config.yaml /var/lib/etcd -maxdepth 0 -perm /077 -printf '%m %p\n' 2>/dev/null | grep . || echo 'only root'
+else echo 'no files yet'; fi
+}
+want_1='only root'
+make_1() {
+find -H /etc/kubernetes/*.conf /etc/kubernetes/manifests/*.yaml /etc/kubernetes/pki/*.key /etc/kubernetes/pki/etcd/*.key /etc/kubernetes/landfall/apiserver/* /var/lib/kubelet/config.yaml /var/lib/etcd -maxdepth 0 -perm /077 -print0 2>/dev/null | xargs -0 -r chmod go=
+}
+
+# ── 2 disk/written: Write all new files to disk
+# Linux keeps new files in memory for about half a minute before it writes them. kubelet has just pulled images and received its certificate. A power cut in this half minute leaves them empty, and the node does not start again.
+read_2() {
 if [ -n "$(find /etc/kubernetes/kubelet.conf -mmin -10 2>/dev/null)" ] && ! [ /var/lib/landfall/written -nt /etc/kubernetes/kubelet.conf ]; then echo 'joined just now, not written yet'
 else echo written; fi
 }
-want_1=written
-make_1() {
+want_2=written
+make_2() {
 sync
 : >/var/lib/landfall/written
 }
@@ -109,8 +120,9 @@ trap 'exit 143' HUP INT TERM
 mkdir "$tmp/slots" "$tmp/probes"
 given=/run/landfall/runs/RUN/disk/given; given=${given:-$tmp/given}
 stop=/run/landfall/runs/RUN/disk/stop; stop=${stop:-$tmp/stop}
-say landfall 1 1
+say landfall 1 2
 step 1 make 0
+step 2 make 0
 say end
 }
 main

@@ -88,6 +88,15 @@ probe_api() {
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get --raw /readyz
 }
 
+probe_kept_in_cluster() {
+[ "$(probe api)" = ok ] || return 0
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get --ignore-not-found ConfigMap/kubeadm-config ConfigMap/kubelet-config ConfigMap/coredns ConfigMap/kube-proxy ClusterRoleBinding/kubeadm:cluster-admins Deployment/coredns Service/kube-dns DaemonSet/kube-proxy ConfigMap/landfall-encryption PodDisruptionBudget/landfall-coredns ConfigMap/landfall-applied -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}{"\n"}{end}answered{"\n"}{.items[?(@.metadata.name=="kubeadm-config")].data.ClusterConfiguration}{"\n"}{.items[?(@.metadata.name=="kubelet-config")].data.kubelet}{"\n"}proxied{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.kubeconfig\.conf}{"\n"}written|{.items[?(@.metadata.name=="kube-proxy")].metadata.annotations.landfall/kubeconfig-written}|{.items[?(@.metadata.name=="kube-proxy")].spec.template.metadata.annotations.landfall/kubeconfig-written}{"\n"}configured{"\n"}key|{.items[?(@.metadata.name=="landfall-encryption")].data.key}{"\n"}dns|{.items[?(@.metadata.name=="coredns")].spec.replicas}|{.items[?(@.metadata.name=="coredns")].spec.template.spec.topologySpreadConstraints[*].topologyKey}|{.items[?(@.metadata.name=="landfall-coredns")].spec.maxUnavailable}{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.config\.conf}{"\n"}recorded{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.history}{"\n"}spec{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.cluster\.yaml}'
+}
+
+probe_configured() {
+probe kept_in_cluster | sed -e '1,/^configured$/d' -e '/^recorded$/,$d'
+}
+
 probe_overview() {
 [ "$(probe api)" = ok ] || return 0
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get nodes,daemonsets,deployments,namespaces,certificatesigningrequests -A -o jsonpath='{range .items[?(@.kind=="Node")]}node|{.metadata.name}|{.status.addresses[?(@.type=="InternalIP")].address}|{.status.nodeInfo.kubeletVersion}|{.status.conditions[?(@.type=="Ready")].status}|{.spec.taints[?(@.key=="node-role.kubernetes.io/control-plane")].effect}|{.metadata.labels}|{.status.conditions[?(@.type=="Ready")].message}{"\n"}{end}{range .items[?(@.kind=="DaemonSet")]}rollout|{.metadata.namespace}/{.kind}/{.metadata.name}|{.metadata.generation}|{.status.observedGeneration}|{.status.desiredNumberScheduled}{.status.replicas}|{.status.updatedNumberScheduled}{.status.updatedReplicas}|{.status.numberReady}{.status.readyReplicas}{"\n"}{end}{range .items[?(@.kind=="Deployment")]}rollout|{.metadata.namespace}/{.kind}/{.metadata.name}|{.metadata.generation}|{.status.observedGeneration}|{.status.desiredNumberScheduled}{.status.replicas}|{.status.updatedNumberScheduled}{.status.updatedReplicas}|{.status.numberReady}{.status.readyReplicas}{"\n"}{end}{range .items[?(@.kind=="Namespace")]}namespace|{.metadata.name}|{.metadata.deletionTimestamp}|{.metadata.uid}{"\n"}{end}{range .items[?(@.kind=="CertificateSigningRequest")]}request|{.spec.signerName}|{.spec.username}|{.status.conditions[*].type}{"\n"}{end}'
@@ -97,19 +106,38 @@ probe_namespaces() {
 probe overview | sed -n 's/^namespace|//p'
 }
 
-# ── 1 etcd/settings: Set etcd's size limit and timeouts
-# By default etcd refuses writes when its database has 2 GB, and the cluster becomes read-only. With timeouts that do not suit the network, the members elect new leaders again and again. etcd must restart to change them: one control plane at a time, and only while all members are healthy.
+# ── 1 secrets/purged: Remove old versions of Secrets from etcd
+# The database file keeps old versions until their space is used again. So new snapshots would still contain Secrets in plain text, or with the old key. etcd pauses while it writes the file again.
 read_1() {
+if [ -z "$(probe configured | sed -n '1s/^key|//p')" ]; then echo 'no key is recorded in the cluster'
+elif grep -qsxF "$(probe configured | sed -n '1s/^key|//p')" /var/lib/landfall/secrets-purged; then echo removed
+else echo 'not removed'; fi
+}
+want_1=removed
+make_1() {
+ask() { timeout 315 crictl exec "$(
+      timeout 20 crictl ps -q --state Running --label io.kubernetes.pod.namespace=kube-system --label io.kubernetes.pod.name=etcd-cp-0 | head -n 1
+    )" etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/pki/etcd/ca.crt --cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt --key=/etc/kubernetes/pki/etcd/healthcheck-client.key --command-timeout=300s "$@"; }
+revision=$(ask endpoint status -w fields | sed -n 's/^"Revision" : //p')
+said=$(ask compaction --physical "$revision" 2>&1) || case $said in *'has been compacted'*) ;; *) echo "$said"; exit 1 ;; esac
+ask defrag
+probe configured | sed -n '1s/^key|//p' >/var/lib/landfall/secrets-purged
+}
+
+# ── 2 etcd/settings: Set etcd's size limit, timeouts and metrics
+# By default etcd refuses writes when its database has 2 GB, and the cluster becomes read-only. With timeouts that do not suit the network, the members elect new leaders again and again. etcd must restart to change them: one control plane at a time, and only while all members are healthy.
+read_2() {
 if pid=$(pgrep -xo etcd); then
-  tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's/^--\(election-timeout\|heartbeat-interval\|quota-backend-bytes\)=/\1: /p' | sort
+  tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's/^--\(election-timeout\|heartbeat-interval\|listen-metrics-urls\|quota-backend-bytes\)=/\1: /p' | sort
   [ "$(probe api)" = ok ] || echo 'the API server is not ready'
 else echo 'etcd does not run'; fi
 }
-want_1='election-timeout: 1000
+want_2='election-timeout: 1000
 heartbeat-interval: 100
+listen-metrics-urls: http://0.0.0.0:2381
 quota-backend-bytes: 8589934592'
-make_1() {
-awk -v words='--election-timeout=1000 --heartbeat-interval=100 --quota-backend-bytes=8589934592' -v ours='^    - --(election-timeout|heartbeat-interval|quota-backend-bytes)=' '
+make_2() {
+awk -v words='--election-timeout=1000 --heartbeat-interval=100 --listen-metrics-urls=http://0.0.0.0:2381 --quota-backend-bytes=8589934592' -v ours='^    - --(election-timeout|heartbeat-interval|listen-metrics-urls|quota-backend-bytes)=' '
   $0 ~ ours { next }
   { print }
   $0 == "    - etcd" { n = split(words, word, " "); for (i = 1; i <= n; i++) print "    - " word[i]; told = 1 }
@@ -125,6 +153,7 @@ until timeout 20 crictl exec "$etcd" etcdctl --endpoints=https://127.0.0.1:2379 
   if [ "$tries" -ge 30 ]; then echo 'another member of etcd is not healthy, so this one is not restarted'; exit 1; fi
   sleep 2
 done
+  :
   chmod 0600 /etc/kubernetes/manifests/.etcd.yaml.landfall
   sync /etc/kubernetes/manifests/.etcd.yaml.landfall
 mv -fT /etc/kubernetes/manifests/.etcd.yaml.landfall /etc/kubernetes/manifests/etcd.yaml
@@ -133,17 +162,17 @@ mv -fT /etc/kubernetes/manifests/.etcd.yaml.landfall /etc/kubernetes/manifests/e
 fi
 }
 
-# ── 2 etcd/identity: Record the identity of the cluster
+# ── 3 etcd/identity: Record the identity of the cluster
 # The UID of the namespace kube-system identifies the data of a cluster. It is created once, and a snapshot restores it. With this note Landfall detects an etcd that has lost its data.
-read_2() {
+read_3() {
 uid=$(probe namespaces | sed -n 's/^kube-system|[^|]*|//p')
 if [ -z "$uid" ]; then echo 'the API server does not answer'
 elif [ "$uid" = "$(cat /etc/kubernetes/landfall/kube-system-uid 2>/dev/null)" ]; then echo noted
 else echo 'not noted'; fi
 }
-want_2=noted
-again_2='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
-make_2() {
+want_3=noted
+again_3='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
+make_3() {
 anew=
 known=$(cat /etc/kubernetes/landfall/kube-system-uid 2>/dev/null) || :
 uid=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl --kubeconfig=/etc/kubernetes/controller-manager.conf get namespace kube-system -o 'jsonpath={.metadata.uid}' 2>/dev/null) || uid=
@@ -156,12 +185,12 @@ sync /etc/kubernetes/landfall/.kube-system-uid.landfall
 mv -fT /etc/kubernetes/landfall/.kube-system-uid.landfall /etc/kubernetes/landfall/kube-system-uid
 }
 
-# ── 3 etcd/upkeep: Install the etcd maintenance script
+# ── 4 etcd/upkeep: Install the etcd maintenance script
 # Without snapshots, the cluster is lost when the data of etcd are lost. Without defragmentation, the space of deleted objects stays in the database file, which grows until it reaches its size limit.
-read_3() {
+read_4() {
 { stat -c '%04a %U:%G' /usr/local/lib/landfall/etcd-upkeep && cat /usr/local/lib/landfall/etcd-upkeep; } 2>/dev/null || echo absent
 }
-want_3='0755 root:root
+want_4='0755 root:root
 #!/bin/sh
 # Written by Landfall: what etcd on cp-0 needs from time to time. landfall-etcd.timer starts it; so may you.
 set -eu
@@ -201,6 +230,11 @@ find "$at" -maxdepth 1 -name '\''[0-9]*.db'\'' -printf '\''%f\n'\'' | sort -r | 
   !(day in seen) && others < days { seen[day] = 1; others++; next }
   { print }'\'' | while read -r old; do rm -f "$at/$old"; done
 
+# The Secrets in a snapshot cannot be read without these keys.
+cp /etc/kubernetes/landfall/apiserver/encryption.yaml "$at/$name.keys"
+sync "$at/$name.keys"
+for keys in "$at"/*.db.keys; do [ -e "${keys%.keys}" ] || rm -f "$keys"; done
+
 status=$(ask endpoint status -w fields)
 value() { printf '\''%s\n'\'' "$status" | sed -n "s/^\"$1\" : *//p" | head -n 1; }
 size=$(value DBSize)
@@ -215,7 +249,7 @@ if [ "$((size - used))" -gt 104857600 ] && [ "$((size - used))" -gt "$used" ]; t
   status=$(ask endpoint status -w fields)
   echo "the database took $size bytes and takes $(value DBSize)"
 fi'
-make_3() {
+make_4() {
 mkdir -p /usr/local/lib/landfall
 umask 077
 cat >/usr/local/lib/landfall/.etcd-upkeep.landfall <<'END'
@@ -258,6 +292,11 @@ find "$at" -maxdepth 1 -name '[0-9]*.db' -printf '%f\n' | sort -r | awk -v keep=
   !(day in seen) && others < days { seen[day] = 1; others++; next }
   { print }' | while read -r old; do rm -f "$at/$old"; done
 
+# The Secrets in a snapshot cannot be read without these keys.
+cp /etc/kubernetes/landfall/apiserver/encryption.yaml "$at/$name.keys"
+sync "$at/$name.keys"
+for keys in "$at"/*.db.keys; do [ -e "${keys%.keys}" ] || rm -f "$keys"; done
+
 status=$(ask endpoint status -w fields)
 value() { printf '%s\n' "$status" | sed -n "s/^\"$1\" : *//p" | head -n 1; }
 size=$(value DBSize)
@@ -279,12 +318,12 @@ sync /usr/local/lib/landfall/.etcd-upkeep.landfall
 mv -fT /usr/local/lib/landfall/.etcd-upkeep.landfall /usr/local/lib/landfall/etcd-upkeep
 }
 
-# ── 4 etcd/upkeep-service: Create the etcd maintenance service
+# ── 5 etcd/upkeep-service: Create the etcd maintenance service
 # As a systemd service, the maintenance has its own log in the journal, never runs twice at the same time, and leaves disk and CPU to other programs first.
-read_4() {
+read_5() {
 { stat -c '%04a %U:%G' /etc/systemd/system/landfall-etcd.service && cat /etc/systemd/system/landfall-etcd.service; } 2>/dev/null || echo absent
 }
-want_4='0644 root:root
+want_5='0644 root:root
 # Written by Landfall.
 [Unit]
 Description=Write etcd down and give back the room it does not use
@@ -294,7 +333,7 @@ Type=oneshot
 ExecStart=/usr/local/lib/landfall/etcd-upkeep
 Nice=10
 IOSchedulingClass=idle'
-make_4() {
+make_5() {
 mkdir -p /etc/systemd/system
 umask 077
 cat >/etc/systemd/system/.landfall-etcd.service.landfall <<'END'
@@ -314,12 +353,12 @@ sync /etc/systemd/system/.landfall-etcd.service.landfall
 mv -fT /etc/systemd/system/.landfall-etcd.service.landfall /etc/systemd/system/landfall-etcd.service
 }
 
-# ── 5 etcd/upkeep-times: Schedule the etcd maintenance
+# ── 6 etcd/upkeep-times: Schedule the etcd maintenance
 # A member of etcd answers slowly while it takes a snapshot or defragments its database. Each host has its own time for this, always the same, so that the members are not all slow at once.
-read_5() {
+read_6() {
 { stat -c '%04a %U:%G' /etc/systemd/system/landfall-etcd.timer && cat /etc/systemd/system/landfall-etcd.timer; } 2>/dev/null || echo absent
 }
-want_5='0644 root:root
+want_6='0644 root:root
 # Written by Landfall.
 [Unit]
 Description=Keep etcd
@@ -332,7 +371,7 @@ AccuracySec=1s
 
 [Install]
 WantedBy=timers.target'
-make_5() {
+make_6() {
 mkdir -p /etc/systemd/system
 umask 077
 cat >/etc/systemd/system/.landfall-etcd.timer.landfall <<'END'
@@ -355,30 +394,30 @@ sync /etc/systemd/system/.landfall-etcd.timer.landfall
 mv -fT /etc/systemd/system/.landfall-etcd.timer.landfall /etc/systemd/system/landfall-etcd.timer
 }
 
-# ── 6 etcd/upkeep-timer: Start the etcd maintenance timer
+# ── 7 etcd/upkeep-timer: Start the etcd maintenance timer
 # systemd runs a timer only after it was started, and starts it after a reboot only if it is enabled.
-read_6() {
+read_7() {
 { systemctl show -p ActiveState,UnitFileState landfall-etcd.timer; systemctl show -p NeedDaemonReload landfall-etcd.timer landfall-etcd.service; } | grep . | sort -u
 }
-want_6='ActiveState=active
+want_7='ActiveState=active
 NeedDaemonReload=no
 UnitFileState=enabled'
-make_6() {
+make_7() {
 systemctl enable landfall-etcd.timer
 systemctl restart landfall-etcd.timer
 }
 
-# ── 7 etcd/snapshot: Have a recent etcd snapshot
+# ── 8 etcd/snapshot: Have a recent etcd snapshot
 # If the timer fails, you would notice it only when you need a snapshot to restore the cluster. Each snapshot is compared with the checksum that etcd sends.
-read_7() {
+read_8() {
 if [ -n "$(find /var/backups/landfall/etcd -maxdepth 1 -name '[0-9]*.db' -mmin -125 2>/dev/null | head -n 1)" ]; then echo recent
 else
   last=$(find /var/backups/landfall/etcd -maxdepth 1 -name '[0-9]*.db' 2>/dev/null | sort | tail -n 1)
   echo "newest snapshot: ${last:-none}"
 fi
 }
-want_7=recent
-make_7() {
+want_8=recent
+make_8() {
 systemctl start landfall-etcd.service || { journalctl -u landfall-etcd.service -n 5 -o cat --no-pager; exit 1; }
 }
 
@@ -395,14 +434,15 @@ trap 'exit 143' HUP INT TERM
 mkdir "$tmp/slots" "$tmp/probes"
 given=/run/landfall/runs/RUN/etcd/given; given=${given:-$tmp/given}
 stop=/run/landfall/runs/RUN/etcd/stop; stop=${stop:-$tmp/stop}
-say landfall 1 7
-step 1 make 240
-step 2 make 30
-step 3 make 0
+say landfall 1 8
+step 1 make 30
+step 2 make 240
+step 3 make 30
 step 4 make 0
 step 5 make 0
 step 6 make 0
 step 7 make 0
+step 8 make 0
 say end
 }
 main

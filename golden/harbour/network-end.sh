@@ -179,6 +179,19 @@ case $said in *' of '*) probe hindrances | sed -n 's#^kube-flannel/flannel|##p' 
 }
 want_4='all ready'
 
+# ── 5 network/policies: Enforce NetworkPolicies on every node
+# flannel ignores NetworkPolicies. On a node without kube-network-policies, every pod accepts connections from all other pods, whatever its policy says.
+read_5() {
+said=$(probe rollouts | awk -F '|' -v what=kube-flannel/DaemonSet/kube-network-policies '
+  $1 != what { next }
+  { seen = 1; if ($2 == $3 && $4 + 0 > 0 && $5 + 0 == $4 && $6 + 0 == $4) print "all ready"; else print $6 + 0 " of " $4 + 0 " ready" }
+  END { if (!seen) print "not there" }')
+echo "$said"
+case $said in *' of '*) probe hindrances | sed -n 's#^kube-flannel/kube-network-policies|##p' ;; esac
+}
+want_5='all ready'
+after_5=4
+
 main() {
 LC_ALL=C DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l NEEDRESTART_SUSPEND=1
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -192,11 +205,12 @@ trap 'exit 143' HUP INT TERM
 mkdir "$tmp/slots" "$tmp/probes"
 given=/run/landfall/runs/RUN/network-end/given; given=${given:-$tmp/given}
 stop=/run/landfall/runs/RUN/network-end/stop; stop=${stop:-$tmp/stop}
-say landfall 1 4
+say landfall 1 5
 step 1 check 240
 step 2 check 120
 step 3 check 240
 step 4 check 240
+step 5 check 240
 say end
 }
 main

@@ -90,11 +90,15 @@ timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0
 
 probe_kept_in_cluster() {
 [ "$(probe api)" = ok ] || return 0
-timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get --ignore-not-found ConfigMap/kubeadm-config ConfigMap/kubelet-config ConfigMap/coredns ConfigMap/kube-proxy ClusterRoleBinding/kubeadm:cluster-admins Deployment/coredns Service/kube-dns DaemonSet/kube-proxy ConfigMap/landfall-applied -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}{"\n"}{end}answered{"\n"}{.items[?(@.metadata.name=="kubeadm-config")].data.ClusterConfiguration}{"\n"}{.items[?(@.metadata.name=="kubelet-config")].data.kubelet}{"\n"}proxied{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.kubeconfig\.conf}{"\n"}written|{.items[?(@.metadata.name=="kube-proxy")].metadata.annotations.landfall/kubeconfig-written}|{.items[?(@.metadata.name=="kube-proxy")].spec.template.metadata.annotations.landfall/kubeconfig-written}{"\n"}recorded{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.history}{"\n"}spec{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.cluster\.yaml}'
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get --ignore-not-found ConfigMap/kubeadm-config ConfigMap/kubelet-config ConfigMap/coredns ConfigMap/kube-proxy ClusterRoleBinding/kubeadm:cluster-admins Deployment/coredns Service/kube-dns DaemonSet/kube-proxy ConfigMap/landfall-encryption PodDisruptionBudget/landfall-coredns ConfigMap/landfall-applied -o jsonpath='{range .items[*]}{.kind}/{.metadata.name}{"\n"}{end}answered{"\n"}{.items[?(@.metadata.name=="kubeadm-config")].data.ClusterConfiguration}{"\n"}{.items[?(@.metadata.name=="kubelet-config")].data.kubelet}{"\n"}proxied{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.kubeconfig\.conf}{"\n"}written|{.items[?(@.metadata.name=="kube-proxy")].metadata.annotations.landfall/kubeconfig-written}|{.items[?(@.metadata.name=="kube-proxy")].spec.template.metadata.annotations.landfall/kubeconfig-written}{"\n"}configured{"\n"}key|{.items[?(@.metadata.name=="landfall-encryption")].data.key}{"\n"}dns|{.items[?(@.metadata.name=="coredns")].spec.replicas}|{.items[?(@.metadata.name=="coredns")].spec.template.spec.topologySpreadConstraints[*].topologyKey}|{.items[?(@.metadata.name=="landfall-coredns")].spec.maxUnavailable}{"\n"}{.items[?(@.metadata.name=="kube-proxy")].data.config\.conf}{"\n"}recorded{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.history}{"\n"}spec{"\n"}{.items[?(@.metadata.name=="landfall-applied")].data.cluster\.yaml}'
+}
+
+probe_configured() {
+probe kept_in_cluster | sed -e '1,/^configured$/d' -e '/^recorded$/,$d'
 }
 
 probe_kube_proxy() {
-probe kept_in_cluster | sed -e '1,/^proxied$/d' -e '/^recorded$/,$d'
+probe kept_in_cluster | sed -e '1,/^proxied$/d' -e '/^configured$/,$d'
 }
 
 probe_overview() {
@@ -116,9 +120,77 @@ probe_runtime_conditions() {
 timeout 10 crictl info -o go-template --template '{{range .status.conditions}}{{.type}} {{.status}}{{"\n"}}{{end}}'
 }
 
-# ── 1 endpoint/kube-proxy: Set the API server for kube-proxy
-# kube-proxy gets Services and their pods from the API server in its own kubeconfig, which it reads only when it starts. With an old endpoint, it gets no changes once that endpoint is gone. Services then lead to pods that no longer exist.
+# ── 1 settings/coredns: Set where CoreDNS runs
+# By default, all pods of CoreDNS may run on one node, and a drain may stop them together. No pod can resolve names until they are back.
 read_1() {
+probe configured | awk -F '|' -v key=kubernetes.io/hostname '$1 == "dns" {
+  print "replicas: " $2; print "on different nodes: " (index($3, key) ? "yes" : "no"); print "disruption budget: " ($4 == "" ? "no" : "yes")
+}' | grep -E '^(on different nodes|disruption budget)' || echo 'the API server does not answer'
+}
+want_1='on different nodes: yes
+disruption budget: yes'
+again_1='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
+make_1() {
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system patch deployment coredns --type=merge -p '{"spec":{"template":{"spec":{"topologySpreadConstraints":[{"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"DoNotSchedule","nodeTaintsPolicy":"Honor","labelSelector":{"matchLabels":{"k8s-app":"kube-dns"}},"matchLabelKeys":["pod-template-hash"]}]}}}}'
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system apply --server-side --field-manager=landfall --force-conflicts -f - <<'END'
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: landfall-coredns
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      k8s-app: kube-dns
+END
+}
+
+# ── 2 settings/kube-proxy: Apply the settings of kube-proxy
+# kube-proxy reads its configuration only when it starts. Its pods restart one at a time, while their rules keep Services working. If the first one fails, it gets the old configuration back.
+read_2() {
+at=$(mktemp -d "${tmp:-/run}/kube-proxy.XXXXXX")
+probe configured | sed -e 1,2d -e '/^$/d' >"$at/old"
+timeout 20 kubeadm init phase addon kube-proxy --print-manifest --config /etc/kubernetes/landfall/kubeadm.yaml |
+  awk '!/^    / { inside = /^  config.conf:/; next } inside && NF { print substr($0, 5) }' >"$at/new"
+if ! [ -s "$at/old" ]; then echo 'the API server does not answer'
+else diff "$at/old" "$at/new" | sed -n -e 's/^< */has /p' -e 's/^> */lacks /p' | grep . || echo matches; fi
+rm -rf "$at"
+}
+want_2=matches
+make_2() {
+at=$(mktemp -d "${tmp:-/run}/kube-proxy.XXXXXX")
+probe configured | sed -e 1,2d -e '/^$/d' >"$at/old"
+timeout 20 kubeadm init phase addon kube-proxy --print-manifest --config /etc/kubernetes/landfall/kubeadm.yaml |
+  awk '!/^    / { inside = /^  config.conf:/; next } inside && NF { print substr($0, 5) }' >"$at/new"
+[ -s "$at/old" ] && [ -s "$at/new" ] || exit 1
+# roll FILE TIME: fails when no further pod has been replaced for about a minute and a half.
+roll() {
+  now=$2
+  { printf 'metadata: {annotations: {%s: %s}}\ndata:\n  config.conf: |-\n' landfall/kubeconfig-written "$now"; sed 's/^/    /' "$1"; } >"$at/patch"
+  timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system patch configmap kube-proxy --patch-file "$at/patch" || return
+  timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system patch daemonset kube-proxy -p "$(printf '{"spec":{"minReadySeconds":10,"template":{"metadata":{"annotations":{"landfall/kubeconfig-written":%s}}}}}' "$now")" || return
+  tries=0 replaced=
+  while [ "$tries" -lt 40 ]; do
+    sleep 2
+    set -- $(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get daemonset kube-proxy -o 'jsonpath={.metadata.generation} {.status.observedGeneration} {.status.desiredNumberScheduled} {.status.updatedNumberScheduled} {.status.numberAvailable}') - 0 0 0 0
+    if [ "$1 $3 $3" = "$2 $4 $5" ]; then return; fi
+    if [ "$4" = "$replaced" ]; then tries=$((tries + 1)); else tries=0 replaced=$4; fi
+  done
+  return 1
+}
+before=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get configmap kube-proxy -o 'jsonpath={.metadata.annotations.landfall/kubeconfig-written}' | sed 's/.*/"&"/')
+if roll "$at/new" "$(date -u '+"%FT%T.%NZ"')"; then exit; fi
+newest=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get pods -l k8s-app=kube-proxy --sort-by=.metadata.creationTimestamp -o name | tail -n 1)
+timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system logs "$newest" --tail 2 || :
+roll "$at/old" "${before:-null}" >/dev/null || :
+echo 'kube-proxy does not work with the new settings'
+exit 1
+}
+
+# ── 3 endpoint/kube-proxy: Set the API server for kube-proxy
+# kube-proxy gets Services and their pods from the API server in its own kubeconfig, which it reads only when it starts. With an old endpoint, it gets no changes once that endpoint is gone. Services then lead to pods that no longer exist.
+read_3() {
 said=$(probe kube_proxy)
 if [ -z "$said" ]; then echo 'the API server does not answer'
 else
@@ -126,8 +198,8 @@ else
   printf '%s\n' "$said" | awk -F '|' '$1 == "written" && $2 != $3 { print "its pods have not restarted yet" }'
 fi
 }
-want_1=https://api.harbour.internal:6443
-make_1() {
+want_3=https://api.harbour.internal:6443
+make_3() {
 said=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get configmap kube-proxy -o 'jsonpath={.data.kubeconfig\.conf}')
 if [ -z "$said" ]; then echo 'the cluster has no kubeconfig for kube-proxy'; exit 1; fi
 if ! printf '%s\n' "$said" | grep -qE '^ *server: https://api\.harbour\.internal:6443$'; then
@@ -142,9 +214,9 @@ written=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=ht
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system patch daemonset kube-proxy -p "$(printf '{"spec":{"template":{"metadata":{"annotations":{"landfall/kubeconfig-written":"%s"}}}}}' "$written")"
 }
 
-# ── 2 endpoint/in-pods: Update the endpoint address in pods
+# ── 4 endpoint/in-pods: Update the endpoint address in pods
 # A pod in the host network gets a copy of /etc/hosts when it starts, and keeps it. If the address of the endpoint changes later, the pod still uses the old one. It loses the API server when the machine with that address is gone.
-read_2() {
+read_4() {
 for program in kube-proxy; do
   for pod in /var/lib/kubelet/pods/*/containers/"$program"; do
     awk -v name=api.harbour.internal -v to=10.0.0.11 -v program="$program" '
@@ -153,27 +225,27 @@ for program in kube-proxy; do
   done
 done | sort -u | grep . || echo 'the same as on the host'
 }
-want_2='the same as on the host'
-make_2() {
+want_4='the same as on the host'
+make_4() {
 for program in kube-proxy; do
   for id in $(crictl ps -q --name "^$program\$"); do crictl stop --timeout 10 "$id" >/dev/null || :; done
 done
 }
 
-# ── 3 network/one-plugin: Check for other network plugins
+# ── 5 network/one-plugin: Check for other network plugins
 # Two plugins give pods different addresses and routes. Which one a pod gets depends on the order of two files in /etc/cni/net.d.
-read_3() {
+read_5() {
 probe rollouts | awk -F '|' -v known='calico-system/DaemonSet/calico-node=calico;kube-system/DaemonSet/cilium=cilium;kube-system/DaemonSet/calico-node=calico, from a manifest;kube-system/DaemonSet/canal=canal;kube-system/DaemonSet/kube-flannel-ds=flannel, from an old manifest;kube-system/DaemonSet/kube-router=kube-router;kube-system/DaemonSet/weave-net=weave' '
   BEGIN { n = split(known, list, ";"); for (i = 1; i <= n; i++) { split(list[i], pair, "="); title[pair[1]] = pair[2] } }
   $1 in title { print "the cluster has " title[$1]; other = 1 }
   { seen = 1 }
   END { if (!seen) print "the API server does not answer"; else if (!other) print "no other plugin" }'
 }
-want_3='no other plugin'
+want_5='no other plugin'
 
-# ── 4 network/flannel: Install flannel 0.28.10
+# ── 6 network/flannel: Install flannel 0.28.10
 # flannel gives each node a subnet of the pod network and connects the pods of all nodes. Pod traffic between nodes is sent wrapped in UDP (VXLAN), in packets of at most 1450 bytes. Without a network plugin no node becomes Ready.
-read_4() {
+read_6() {
 said=
 if [ "$(probe api)" = ok ]; then
   said=$(KUBECTL_EXTERNAL_DIFF='diff -N -U1' timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl diff --server-side --field-manager=landfall --force-conflicts -f - <<'END'
@@ -403,6 +475,91 @@ spec:
           hostPath:
             path: /run/xtables.lock
             type: FileOrCreate
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: kube-network-policies
+  namespace: kube-flannel
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: landfall:kube-network-policies
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+      - namespaces
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - networking.k8s.io
+    resources:
+      - networkpolicies
+    verbs:
+      - list
+      - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: landfall:kube-network-policies
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: landfall:kube-network-policies
+subjects:
+  - kind: ServiceAccount
+    name: kube-network-policies
+    namespace: kube-flannel
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: kube-network-policies
+  namespace: kube-flannel
+spec:
+  selector:
+    matchLabels:
+      app: kube-network-policies
+  template:
+    metadata:
+      labels:
+        app: kube-network-policies
+    spec:
+      nodeSelector:
+        kubernetes.io/os: linux
+      hostNetwork: true
+      priorityClassName: system-node-critical
+      tolerations:
+        - operator: Exists
+      serviceAccountName: kube-network-policies
+      containers:
+        - name: kube-network-policies
+          image: registry.k8s.io/networking/kube-network-policies:v0.8.0
+          command:
+            - /bin/netpol
+          args:
+            - --hostname-override=$(NODE_NAME)
+            - --nfqueue-id=98
+            - --disable-nri
+            - --metrics-bind-address=127.0.0.1:9080
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+          resources:
+            requests:
+              cpu: 50m
+              memory: 50Mi
+          securityContext:
+            capabilities:
+              add:
+                - NET_ADMIN
 END
   echo "status $?")
 fi
@@ -412,9 +569,9 @@ case $said in
   *) echo 'missing, or the API server does not answer' ;;
 esac
 }
-want_4=matches
-again_4='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
-make_4() {
+want_6=matches
+again_6='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
+make_6() {
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl apply --server-side --field-manager=landfall --force-conflicts -f - <<'END'
 apiVersion: v1
 kind: Namespace
@@ -642,16 +799,101 @@ spec:
           hostPath:
             path: /run/xtables.lock
             type: FileOrCreate
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: kube-network-policies
+  namespace: kube-flannel
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: landfall:kube-network-policies
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+      - namespaces
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - networking.k8s.io
+    resources:
+      - networkpolicies
+    verbs:
+      - list
+      - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: landfall:kube-network-policies
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: landfall:kube-network-policies
+subjects:
+  - kind: ServiceAccount
+    name: kube-network-policies
+    namespace: kube-flannel
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: kube-network-policies
+  namespace: kube-flannel
+spec:
+  selector:
+    matchLabels:
+      app: kube-network-policies
+  template:
+    metadata:
+      labels:
+        app: kube-network-policies
+    spec:
+      nodeSelector:
+        kubernetes.io/os: linux
+      hostNetwork: true
+      priorityClassName: system-node-critical
+      tolerations:
+        - operator: Exists
+      serviceAccountName: kube-network-policies
+      containers:
+        - name: kube-network-policies
+          image: registry.k8s.io/networking/kube-network-policies:v0.8.0
+          command:
+            - /bin/netpol
+          args:
+            - --hostname-override=$(NODE_NAME)
+            - --nfqueue-id=98
+            - --disable-nri
+            - --metrics-bind-address=127.0.0.1:9080
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+          resources:
+            requests:
+              cpu: 50m
+              memory: 50Mi
+          securityContext:
+            capabilities:
+              add:
+                - NET_ADMIN
 END
 }
 
-# ── 5 control-plane/serving: Approve kubelet's certificate
+# ── 7 control-plane/serving: Approve kubelet's certificate
 # For kubectl logs and kubectl exec, the API server connects to kubelet on the node. Only a certificate signed by the CA of the cluster proves that it has reached the right node.
-read_5() {
+read_7() {
 probe served_certificate
 }
-want_5='signed by the cluster'
-make_5() {
+want_7='signed by the cluster'
+make_7() {
 now() {
   if ! [ -e /var/lib/kubelet/pki/kubelet-server-current.pem ]; then echo 'none yet'
 elif said=$(openssl verify -CAfile /etc/kubernetes/pki/ca.crt -purpose sslserver -verify_hostname cp-0 -verify_ip 10.0.0.11 /var/lib/kubelet/pki/kubelet-server-current.pem 2>&1); then echo 'signed by the cluster'
@@ -664,9 +906,9 @@ done
 /usr/local/sbin/landfall-approve
 }
 
-# ── 6 network/conflist: Use the configuration of the network plugin
+# ── 8 network/conflist: Use the configuration of the network plugin
 # The runtime uses the first file in /etc/cni/net.d. If that is not the one of flannel, pods get addresses outside the pod network, and pods on different nodes cannot reach each other.
-read_6() {
+read_8() {
 first=$(ls /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist /etc/cni/net.d/*.json 2>/dev/null | sort | head -n 1)
 if [ "$first" != /etc/cni/net.d/10-flannel.conflist ]; then echo "${first:-none}"
 elif cmp -s - /etc/cni/net.d/10-flannel.conflist <<'END'
@@ -693,8 +935,8 @@ END
 then echo '/etc/cni/net.d/10-flannel.conflist, as flannel wrote it'
 else echo '/etc/cni/net.d/10-flannel.conflist, changed since flannel wrote it'; fi
 }
-want_6='/etc/cni/net.d/10-flannel.conflist, as flannel wrote it'
-make_6() {
+want_8='/etc/cni/net.d/10-flannel.conflist, as flannel wrote it'
+make_8() {
 case $(ls /etc/cni/net.d/*.conf /etc/cni/net.d/*.conflist /etc/cni/net.d/*.json 2>/dev/null | sort | head -n 1) in '' | /etc/cni/net.d/10-flannel.conflist) ;; *) exit 1 ;; esac
 ready() {
   timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-flannel get pods -l app=flannel --field-selector spec.nodeName=cp-0 \
@@ -715,13 +957,13 @@ else
 fi
 }
 
-# ── 7 network/loaded: Load the network plugin into CRI-O
+# ── 9 network/loaded: Load the network plugin into CRI-O
 # CRI-O loads the configuration of the plugin only when it changes. If the programs of the plugin cannot start at that moment, the node stays NotReady, even after the cause is gone.
-read_7() {
+read_9() {
 probe runtime_conditions | grep '^NetworkReady ' || echo 'no answer'
 }
-want_7='NetworkReady true'
-make_7() {
+want_9='NetworkReady true'
+make_9() {
 # A new file in the folder makes the runtime load all files again.
 : >/etc/cni/net.d/.landfall
 rm -f /etc/cni/net.d/.landfall
@@ -733,9 +975,9 @@ until timeout 10 crictl info -o go-template --template '{{range .status.conditio
 done
 }
 
-# ── 8 network/bridge: Connect the pods to the bridge
+# ── 10 network/bridge: Connect the pods to the bridge
 # Pods reach the network through the bridge cni0, which flannel creates only with the first pod. If the bridge is deleted, stopped or gets another address, the pods keep running, but nothing can reach them.
-read_8() {
+read_10() {
 found=$({
   link=$(ip -o link show dev cni0 2>/dev/null) || :
 has=$(ip -o -4 address show dev cni0 2>/dev/null | awk '{ print $4; exit }')
@@ -759,8 +1001,8 @@ fi
 })
 echo "$found" | sed 's/^$/all connected/'
 }
-want_8='all connected'
-make_8() {
+want_10='all connected'
+make_10() {
 wrong=$(
   link=$(ip -o link show dev cni0 2>/dev/null) || :
 has=$(ip -o -4 address show dev cni0 2>/dev/null | awk '{ print $4; exit }')
@@ -789,9 +1031,9 @@ fi
 done
 }
 
-# ── 9 network/service-rules: Restore the rules of kube-proxy
+# ── 11 network/service-rules: Restore the rules of kube-proxy
 # The address of a Service exists only in the rules that kube-proxy writes on each node. "nft flush ruleset", or a firewall script that uses it, deletes these rules, and kube-proxy restores them only after an hour. Until then no Service answers on this node, DNS and 10.96.0.1 included.
-read_9() {
+read_11() {
 ask_proxy() { timeout 2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/10249 && printf "GET %s HTTP/1.0\r\n\r\n" "$0" >&3 && cat <&3' "$1" 2>/dev/null; }
 # A connection is cheap, while nft would read the rules of all Services. So the rules are read only when it fails.
 # While the only API server restarts, its Service has no endpoints, and its rule is in another place.
@@ -812,8 +1054,8 @@ has_written() {
 }
 if ! written && has_written; then echo 'gone: this node cannot reach 10.96.0.1'; else echo written; fi
 }
-want_9=written
-make_9() {
+want_11=written
+make_11() {
 ask_proxy() { timeout 2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/10249 && printf "GET %s HTTP/1.0\r\n\r\n" "$0" >&3 && cat <&3' "$1" 2>/dev/null; }
 # A connection is cheap, while nft would read the rules of all Services. So the rules are read only when it fails.
 # While the only API server restarts, its Service has no endpoints, and its rule is in another place.
@@ -850,16 +1092,18 @@ trap 'exit 143' HUP INT TERM
 mkdir "$tmp/slots" "$tmp/probes"
 given=/run/landfall/runs/RUN/network/given; given=${given:-$tmp/given}
 stop=/run/landfall/runs/RUN/network/stop; stop=${stop:-$tmp/stop}
-say landfall 1 9
+say landfall 1 11
 step 1 make 30
-step 2 make 60
-step 3 check 0
-step 4 make 30
-step 5 make 120
-step 6 make 180
-step 7 make 20
-step 8 make 30
-step 9 make 0
+step 2 make 30
+step 3 make 30
+step 4 make 60
+step 5 check 0
+step 6 make 30
+step 7 make 120
+step 8 make 180
+step 9 make 20
+step 10 make 30
+step 11 make 0
 say end
 }
 main

@@ -85,7 +85,7 @@ step() {
 }
 
 probe_served_kubernetes_key() {
-last=0 said= file="$tmp/"served_kubernetes_key.new
+last=0 said='' file="$tmp/"served_kubernetes_key.new
 mkdir -p "$tmp/"served_kubernetes_key
 for url in https://pkgs.k8s.io/core:/stable:/v1.36/deb/Release.key https://pkgs.k8s.io/core:/stable:/v1.37/deb/Release.key; do
   if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$file" >"$file.log" 2>&1; then cat "$file.log" >&2
@@ -165,7 +165,7 @@ done
 }
 
 probe_served_crio_key() {
-last=0 said= file="$tmp/"served_crio_key.new
+last=0 said='' file="$tmp/"served_crio_key.new
 mkdir -p "$tmp/"served_crio_key
 for url in https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.36/deb/Release.key https://download.opensuse.org/repositories/isv:/cri-o:/stable:/v1.37/deb/Release.key; do
   if ! timeout 60 /usr/lib/apt/apt-helper -q -o APT::Sandbox::User=root -o Acquire::Retries=1 -o Acquire::https::Timeout=15 download-file "$url" "$file" >"$file.log" 2>&1; then cat "$file.log" >&2

@@ -132,7 +132,7 @@ if command -v nft >/dev/null 2>&1; then
   skip=none
   # In iptables mode, kube-proxy has no table of its own: all Services are in the nat table.
   case $tables in *kube-proxy*) ;; *) if pgrep -x kube-proxy >/dev/null; then skip='ip nat'; fi ;; esac
-  printf '%s\n' "$tables" | grep -vxF -e 'ip kube-proxy' -e 'ip calico' -e 'inet landfall' -e "$skip" |
+  printf '%s\n' "$tables" | grep -vxF -e 'ip kube-proxy' -e 'ip calico' -e 'inet kube-network-policies' -e 'inet landfall' -e 'inet landfall-metrics' -e "$skip" |
     while read -r family table; do nft -s list table "$family" "$table" 2>/dev/null; done
 else translated iptables-save; fi
 if [ -s /proc/net/ip_tables_names ]; then translated iptables-legacy-save; fi

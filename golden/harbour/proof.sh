@@ -109,6 +109,8 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: landfall-proof
+  labels:
+    pod-security.kubernetes.io/enforce: baseline
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -591,7 +591,9 @@ printf '%s\n' "$now" "$boot" "$waits" >/var/lib/landfall/.rebooted.landfall
 sync /var/lib/landfall/.rebooted.landfall
 mv -fT /var/lib/landfall/.rebooted.landfall /var/lib/landfall/rebooted
 echo "rebooting: $waits"
-systemctl reboot
+# At a graceful shutdown, kubelet would end the pods that have stayed for good, and delete their emptyDir data.
+systemctl stop kubelet 2>/dev/null || :
+systemctl reboot || { systemctl start kubelet; exit 1; }
 # The shutdown ends this script. The run waits for the host and starts the phase again.
 sleep 600
 echo 'the host has not gone down within 10 minutes'

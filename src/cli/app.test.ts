@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { FAULTS } from '../lab/fault.ts';
@@ -226,7 +226,8 @@ describe('explain and runbook', () => {
     const cwd = await withCluster();
     // The sample cluster moves sshd. Without this setting, its steps would be missing here.
     const settings = 'host:\n  ssh: { port: 22322, rootLogin: keys, passwords: false }\n';
-    appendFileSync(join(cwd, 'cluster.yaml'), settings);
+    const file = join(cwd, 'cluster.yaml');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('plugin: calico', 'plugin: flannel') + settings);
     const it = await landfall(['runbook', '--offline', '--out', 'book.md'], { cwd });
     expect([it.code(), it.out()]).toEqual([0, '']);
     const text = readFileSync(join(cwd, 'book.md'), 'utf8');

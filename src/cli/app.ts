@@ -14,6 +14,7 @@ import { clusterFlag } from './arguments/cluster-name.ts';
 import { command } from './arguments/command.ts';
 import * as commands from './definitions/cluster.ts';
 import * as lab from './definitions/lab.ts';
+import * as settings from './definitions/settings.ts';
 import * as node from './definitions/node.ts';
 import { recover } from './definitions/recover.ts';
 import * as runs from './definitions/runs.ts';
@@ -53,6 +54,11 @@ export const COMMANDS = buildRouteMap<string, Context>({
       docs: { brief: 'Change the nodes of the cluster: add, remove, replace' },
     }),
     recover,
+    defaults: settings.defaults,
+    secrets: buildRouteMap<string, Context>({
+      routes: { rotate: settings.secretsRotate },
+      docs: { brief: 'Manage the key that encrypts Secrets: rotate' },
+    }),
     hosts: buildRouteMap<string, Context>({
       routes: { trust: commands.hostsTrust },
       docs: { brief: 'Manage SSH host keys: trust' },

@@ -24,6 +24,7 @@ import { checkRegistries } from './checks/registries.ts';
 import { checkRuntime } from './checks/runtime.ts';
 import type { Text } from './text/text.ts';
 import { checkPlugin } from './checks/plugin.ts';
+import { checkSettings } from './checks/settings.ts';
 import { checkTaints } from './checks/taints.ts';
 import { checkTime } from './checks/time.ts';
 import { type Path, readTree } from './text/tree.ts';
@@ -134,6 +135,7 @@ export function readCluster(text: Text, held?: LockedVersion, readFile: ReadFile
     ...trusted.problems,
     ...checkProxy(draft),
     ...checkFirewall(draft),
+    ...checkSettings(draft),
   ];
   if (found.length > 0) throw new Problems(toReport(text, found));
   if (data === undefined) throw new Error('a cluster.yaml without problems gave no cluster');

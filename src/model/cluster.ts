@@ -7,6 +7,7 @@ import type { HostSsh } from './host-ssh.ts';
 import type { Authority, Proxy } from './outside.ts';
 import type { Registries } from './registries.ts';
 import type { Runtime } from './runtime.ts';
+import type { KubeletSettings, Settings, SettingSections, SomeOf } from './settings.ts';
 import type { UpgradePolicy } from './upgrade-policy.ts';
 
 /** What a node does: run the control plane, or only workloads. */
@@ -50,6 +51,8 @@ export interface Node {
   readonly taints?: readonly string[];
   /** The container runtime of this node, if it differs from the cluster's. */
   readonly runtime?: Runtime;
+  /** The settings of kubelet that differ from the cluster's. */
+  readonly kubelet?: Partial<KubeletSettings>;
   /** Whether etcd's disk on this node may be slower than etcd recommends. */
   readonly slowDisk?: boolean;
   /** A pinned host key as in known_hosts without the host: `ssh-ed25519 AAAA…`. */
@@ -83,8 +86,8 @@ export interface VirtualAddress {
   readonly balance?: boolean;
 }
 
-/** The contents of cluster.yaml with all defaults. It contains no secrets. */
-export interface Cluster {
+/** The contents of cluster.yaml with its defaults, except those that `settingsOf` adds. It contains no secrets. */
+export interface Cluster extends SomeOf<SettingSections> {
   readonly name: string;
   /** A minor (`1.36`) or an exact version (`1.36.3`). The {@link Lock} records the exact version. */
   readonly kubernetes: string;
@@ -115,6 +118,7 @@ export interface Cluster {
      */
     readonly mtu?: number;
     readonly kubeProxy: KubeProxyMode;
+    readonly policies?: Settings['network']['policies'];
     /** The CIDR for pod addresses. */
     readonly pods: string;
     /** The CIDR for Service addresses. */

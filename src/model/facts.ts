@@ -63,6 +63,12 @@ export interface Facts {
   readonly ssh?: SshFacts;
   /** Whether the host has a firewall from Landfall; absent if not. */
   readonly firewall?: true;
+  /** The defaults that the kubeadm configuration of the host names; absent for the first ones. */
+  readonly defaults?: 2;
+  /** The names of the keys for Secrets, and `identity` for no encryption. The API server writes with the first one. */
+  readonly encryptionKeys?: readonly string[];
+  /** SHA-256 of the manifests of the network plugin that this host has downloaded. */
+  readonly pluginFiles?: readonly string[];
   /** Whether keepalived is configured here; absent if not. */
   readonly keepalived?: true;
   /** Whether the host has completely joined a cluster; absent if not. */

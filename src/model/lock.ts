@@ -46,6 +46,8 @@ export interface NetworkLock {
 export interface Lock {
   /** The exact Kubernetes version, without a leading v: `1.36.3`. */
   readonly kubernetes: string;
+  /** The defaults that the cluster was created with; absent for the first ones. */
+  readonly defaults?: 2;
   /** Debian package versions with revision: `1.36.3-1.1`. For containerd.io without the distribution: `2.3.5-1`. */
   readonly packages: Readonly<Record<KubernetesPackage, string> & Partial<Record<RuntimePackage, string>>>;
   /**

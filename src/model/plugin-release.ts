@@ -10,7 +10,7 @@ export interface Plugin {
   /** The encapsulations it supports, its default first. */
   readonly encapsulations: readonly [Encapsulation, ...Encapsulation[]];
   readonly replacesKubeProxy: boolean;
-  /** A new cluster gets the first release that supports its Kubernetes minor. */
+  /** The oldest first. A new cluster gets the newest release that supports its Kubernetes minor. */
   readonly releases: readonly [PluginRelease, ...PluginRelease[]];
 }
 
@@ -71,7 +71,7 @@ export function supportsMinor({ minors }: PluginRelease, minor: number): boolean
 
 /** The release that a new cluster of this Kubernetes minor gets; undefined when the plugin has none for it. */
 export function releaseFor(plugin: InstalledPlugin, minor: number): PluginRelease | undefined {
-  return PLUGINS[plugin].releases.find((release) => supportsMinor(release, minor));
+  return PLUGINS[plugin].releases.findLast((release) => supportsMinor(release, minor));
 }
 
 /**

@@ -2,7 +2,7 @@ import type { Cluster, Node } from './cluster.ts';
 import { scalar } from './yaml-text.ts';
 
 /** A value in a YAML document. */
-type Value = string | number | boolean | readonly Value[] | Fields;
+type Value = null | string | number | boolean | readonly Value[] | Fields;
 interface Fields {
   readonly [key: string]: Value | undefined;
 }
@@ -19,13 +19,13 @@ function rank(key: string): number {
 const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 function isFields(value: Value): value is Fields {
-  return typeof value === 'object' && !Array.isArray(value);
+  return value !== null && typeof value === 'object' && !Array.isArray(value);
 }
 
 /** The value on the same line as its key or dash; undefined if it needs its own lines. */
 function inLine(value: Value): string | undefined {
   if (typeof value === 'string') return scalar(value);
-  if (typeof value !== 'object') return String(value);
+  if (value === null || typeof value !== 'object') return String(value);
   return Object.keys(value).length > 0 ? undefined : isFields(value) ? '{}' : '[]';
 }
 

@@ -92,7 +92,9 @@ export function planWork(
           return {
             phase,
             host,
-            steps: steps.filter((step) => isSelected(choice, phase.id, step.id)),
+            steps: steps.filter((step) =>
+              [phase.id, ...(phase.neededBy ?? [])].some((id) => isSelected(choice, id, step.id)),
+            ),
             ...(isMember ? { isMember } : {}),
             ...(facts.kubernetes?.unfinished === true ? { isUnfinished: true as const } : {}),
           };

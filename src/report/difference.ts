@@ -59,6 +59,7 @@ export function summary(reading: string, want: string): string {
     lines.filter((l) => l.sign === '+').length,
     lines.filter((l) => l.sign === '-').length,
   );
+  if (changed > Math.max(wanted, 1)) return `${changed} lines differ`;
   return `${changed} of ${Math.max(wanted, 1)} lines ${changed === 1 ? 'differs' : 'differ'}`;
 }
 

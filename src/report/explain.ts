@@ -1,5 +1,7 @@
 import type { Clue, Step } from '../steps/base/step.ts';
 import { splitClues, type Trouble } from '../steps/troubles.ts';
+import type { Default } from '../steps/defaults/item.ts';
+import { answerText, stepsFor } from './defaults.ts';
 import type { Look } from './look.ts';
 import { alternatives } from './pattern.ts';
 import { shortKubectl } from './shorthand.ts';
@@ -164,4 +166,20 @@ export function diagnosisText(
     ].join('\n');
   });
   return look.spell(`${look.paint.strong(id)}\n\n${blocks.join('\n\n')}\n`);
+}
+
+/** A questionable default, its symptom, and what Landfall does. */
+export function defaultText(one: Default, look: Look): string {
+  const room = look.columns - LABEL;
+  const blocks = [
+    block('Effect', wrap(one.consequence, room), look),
+    block('Answer', wrap(answerText(one.answer), room), look),
+    block(
+      'More',
+      stepsFor(one).map((id) => `landfall explain ${id}`),
+      look,
+    ),
+  ];
+  const title = wrap(`${one.id}: ${one.what}`, look.columns).join('\n');
+  return look.spell(`${look.paint.strong(title)}\n\n${blocks.flat().join('\n')}\n`);
 }

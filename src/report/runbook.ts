@@ -1,3 +1,4 @@
+import { defaultsChapter } from './defaults.ts';
 import type { Phase } from '../steps/base/phase.ts';
 import type { Probe, Step } from '../steps/base/step.ts';
 import { cell, code, prose } from './markup.ts';
@@ -121,7 +122,11 @@ function contents(chapters: readonly Chapter[], hasTroubles: boolean): string {
       parts.map((p) => `${p.number}. [${prose(p.step.title)}](#${anchor(p.step.id)})`).join('\n'),
     ];
   });
-  return [...lists.flat(), ...(hasTroubles ? ['**[Common errors](#troubles)**'] : [])].join('\n\n');
+  return [
+    ...lists.flat(),
+    ...(hasTroubles ? ['**[Common errors](#troubles)**'] : []),
+    '**[Questionable defaults](#defaults)**',
+  ].join('\n\n');
 }
 
 function nodeTable(nodes: RunbookInput['nodes']): string {
@@ -175,5 +180,5 @@ export function runbookText(input: RunbookInput): string {
       ...own.map((p) => stepSection(p.variants, p.number, hosts, { ...page, said })),
     ];
   });
-  return `${[...head, ...body, ...commonTroubles(page.troubles)].join('\n\n')}\n`;
+  return `${[...head, ...body, ...commonTroubles(page.troubles), ...defaultsChapter()].join('\n\n')}\n`;
 }

@@ -124,6 +124,18 @@ const facts = z.object({
     .exactOptional()
     .meta({ description: 'the container runtimes that Landfall has installed' }),
   firewall: z.literal(true).exactOptional().meta({ description: 'the host has a firewall from Landfall' }),
+  defaults: z
+    .literal(2)
+    .exactOptional()
+    .meta({ description: 'the defaults that the cluster was created with' }),
+  encryptionKeys: z
+    .array(text)
+    .exactOptional()
+    .meta({ description: 'the names of the keys for Secrets, the active one first' }),
+  pluginFiles: z
+    .array(text)
+    .exactOptional()
+    .meta({ description: 'checksums of the downloaded manifests of the network plugin' }),
   keepalived: z.literal(true).exactOptional().meta({ description: 'keepalived is configured on the host' }),
   lab: z.array(text).exactOptional().meta({ description: 'exceptions that apply to a lab host' }),
   available: z.record(text, z.array(text)).exactOptional(),
@@ -165,6 +177,10 @@ const lock = z
       })
       .meta({ description: 'the network plugin' }),
     images: z.record(text, text),
+    defaults: z
+      .literal(2)
+      .exactOptional()
+      .meta({ description: 'the defaults that the cluster was created with' }),
   })
   .meta({ description: 'the exact versions that were chosen for cluster.yaml' }) satisfies z.ZodType<Lock>;
 

@@ -72,10 +72,28 @@ import { besidesUpgrade } from './upgrade/later-phases.ts';
 import { nodeUpgradeSteps } from './upgrade/node.ts';
 import { beforeWorkersSteps } from './upgrade/before-workers.ts';
 import { upgradePreparationSteps } from './upgrade/prepare.ts';
+import { knownFlagsSteps } from './control-plane/known-flags.ts';
+import { policyTestSteps } from './proof/policies.ts';
+import { apiFileSteps } from './settings/api-files.ts';
+import { componentSteps, interruptedChangeStep } from './settings/components.ts';
+import { coreDnsSteps } from './settings/coredns.ts';
+import { encryptionSteps, purgeSteps } from './settings/encryption.ts';
+import { fileModeSteps } from './settings/file-modes.ts';
+import { keyCopySteps, keySteps } from './settings/keys.ts';
+import { kubeProxySettingsSteps } from './settings/kube-proxy.ts';
+import { kubeletCheckSteps, kubeletSettingsStep } from './settings/kubelet.ts';
+import { metricsGuardSteps } from './settings/metrics.ts';
 
 const allNodes: Phase['on'] = (cluster) => cluster.nodes;
 const firstControlPlane: Phase['on'] = (cluster) => controlPlanes(cluster).slice(0, 1);
 const isSingleControlPlane = ({ cluster }: Scene): boolean => joiningControlPlanes(cluster).length === 0;
+
+/** The phases in which a host becomes a node. */
+const JOINING_PHASES = ['control-plane', 'join-control-plane', 'join'];
+
+/** Whether the programs that will get the user's settings are already on the host, and can check them before any change. */
+const hasItsPrograms = ({ facts, lock }: Scene): boolean =>
+  facts.member === true && !isToUpgrade(facts, lock);
 
 /** Steps for nodes with an older version than landfall.lock. */
 const ifToUpgrade =
@@ -111,6 +129,7 @@ const TABLE: readonly Phase[] = [
       firewallCheck(scene),
       ...connectionSteps(scene),
       ...loginChecks(scene),
+      ...(hasItsPrograms(scene) ? [...kubeletCheckSteps(scene), ...knownFlagsSteps(scene)] : []),
     ],
   },
   {
@@ -195,13 +214,33 @@ const TABLE: readonly Phase[] = [
     steps: (scene) => [...saveFirewallSteps(scene), ...closeOldPortSteps(scene), ...loginSettings(scene)],
   },
   {
+    id: 'secrets-key',
+    title: 'Create the key for Secrets',
+    why: 'The key is created on one control plane. It reaches the others through SSH, and is never stored on this machine.',
+    stage: 'nodes',
+    on: controlPlanes,
+    when: 'always',
+    neededBy: JOINING_PHASES,
+    steps: keySteps,
+  },
+  {
+    id: 'api-files',
+    title: 'Write the files of the API server',
+    why: 'The API server does not start if a file that its flags name is missing. kubeadm does not create or copy these files.',
+    stage: 'nodes',
+    on: controlPlanes,
+    when: 'always',
+    neededBy: JOINING_PHASES,
+    steps: (scene) => [interruptedChangeStep(), ...keyCopySteps(scene), ...apiFileSteps(scene)],
+  },
+  {
     id: 'upgrade-prepare',
     title: 'Prepare the upgrade',
     why: 'All nodes download the packages and images of the new version first. So nothing that cannot be downloaded stops the upgrade halfway, and each node is out of service only for a short time.',
     stage: 'nodes',
     on: allNodes,
     when: 'always',
-    steps: ifToUpgrade(upgradePreparationSteps),
+    steps: ifToUpgrade((scene) => [...upgradePreparationSteps(scene), ...knownFlagsSteps(scene)]),
   },
   {
     id: 'upgrade-network',
@@ -275,6 +314,20 @@ const TABLE: readonly Phase[] = [
       ...runtimeSteps(scene),
       ...runtimeFor(scene).repairs(scene),
       ...freeAddresses(scene),
+    ],
+  },
+  {
+    id: 'node-settings',
+    title: 'Protect the nodes',
+    why: 'kubelet gets its limits for pods before the first pod runs. The metrics ports are closed before anything listens on them.',
+    stage: 'nodes',
+    on: allNodes,
+    when: 'always',
+    neededBy: JOINING_PHASES,
+    steps: (scene) => [
+      ...metricsGuardSteps(scene),
+      ...(hasItsPrograms(scene) ? [] : kubeletCheckSteps(scene)),
+      kubeletSettingsStep(scene),
     ],
   },
   {
@@ -389,8 +442,11 @@ const TABLE: readonly Phase[] = [
     when: 'always',
     // With a single control plane, no step before this phase runs etcdctl. So the wait for the kubelet
     // certificate can overlap with the start of the plugin.
-    steps: (scene) =>
-      networkSteps(scene, isSingleControlPlane(scene) ? ownCertificateSteps(scene, 'control-plane') : []),
+    steps: (scene) => [
+      ...coreDnsSteps(scene),
+      ...kubeProxySettingsSteps(scene),
+      ...networkSteps(scene, isSingleControlPlane(scene) ? ownCertificateSteps(scene, 'control-plane') : []),
+    ],
   },
   {
     id: 'serving',
@@ -409,6 +465,15 @@ const TABLE: readonly Phase[] = [
     on: workers,
     when: 'always',
     steps: certificateCheckSteps,
+  },
+  {
+    id: 'components',
+    title: 'Configure the control plane',
+    why: 'kubeadm sets the flags of the control plane only when a host joins. Later changes in cluster.yaml are applied here, one control plane at a time.',
+    stage: 'nodes',
+    on: controlPlanes,
+    when: 'always',
+    steps: componentSteps,
   },
   {
     id: 'insistence',
@@ -459,6 +524,15 @@ const TABLE: readonly Phase[] = [
     ],
   },
   {
+    id: 'secrets-use',
+    title: 'Encrypt Secrets',
+    why: 'All control planes have the key now. They begin to use it without a restart, and existing Secrets are written again.',
+    stage: 'nodes',
+    on: controlPlanes,
+    when: 'always',
+    steps: encryptionSteps,
+  },
+  {
     id: 'etcd',
     title: 'Configure etcd',
     why: 'etcd stores the whole state of the cluster. By default there are no snapshots of it, and it rejects writes once its database has reached 2 GB.',
@@ -466,7 +540,7 @@ const TABLE: readonly Phase[] = [
     on: controlPlanes,
     when: 'always',
     pace: 'one by one',
-    steps: etcdSteps,
+    steps: (scene) => [...purgeSteps(scene), ...etcdSteps(scene)],
   },
   {
     id: 'network-end',
@@ -493,8 +567,9 @@ const TABLE: readonly Phase[] = [
     stage: 'nodes',
     on: allNodes,
     when: 'always',
-    steps: ({ cluster, node }) => [
-      syncStep(isFirstControlPlane(cluster, node) ? 'control-plane/init' : 'join/member'),
+    steps: (scene) => [
+      ...fileModeSteps(scene),
+      syncStep(isFirstControlPlane(scene.cluster, scene.node) ? 'control-plane/init' : 'join/member'),
     ],
   },
   {
@@ -523,6 +598,15 @@ const TABLE: readonly Phase[] = [
     on: firstControlPlane,
     when: 'changed',
     steps: outsideTestSteps,
+  },
+  {
+    id: 'proof-policies',
+    title: 'Test NetworkPolicies',
+    why: 'A cluster that ignores NetworkPolicies reports no error. So Landfall blocks a connection that has worked, and allows it again.',
+    stage: 'seat',
+    on: firstControlPlane,
+    when: 'changed',
+    steps: policyTestSteps,
   },
   {
     id: 'proof-end',

@@ -1,10 +1,11 @@
 import { fieldAnchor } from '../../src/config/schema/published.ts';
 import { cell, inline } from '../../src/report/markup.ts';
 import { anchor } from '../../src/report/runbook-step.ts';
-import type { Answer, Pointer } from './answer.ts';
+import type { Answer, Pointer } from '../../src/steps/defaults/answer.ts';
 
 /** Returns the command of a call: its first word, or its first two words if the first one is a group. */
-const commandOf = (call: string): string => /^(?:(?:hosts|lab|node|runs) )?[a-z]+/.exec(call)?.[0] ?? call;
+const commandOf = (call: string): string =>
+  /^(?:(?:hosts|lab|node|runs|secrets) )?[a-z]+/.exec(call)?.[0] ?? call;
 
 function link(pointer: Pointer): string {
   switch (pointer.is) {

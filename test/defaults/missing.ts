@@ -5,7 +5,7 @@ import { fieldsOf } from '../../src/config/schema/fields.ts';
 import type { Step } from '../../src/steps/base/step.ts';
 import { landfall } from '../cli/fake.ts';
 import { objection } from '../cli/parsed.ts';
-import type { Pointer } from './answer.ts';
+import type { Pointer } from '../../src/steps/defaults/answer.ts';
 
 const src = new URL('../../src/', import.meta.url);
 const steps = new Map<string, Step>(stepsOfAllSettings().map((listed) => [listed.step.id, listed.step]));

@@ -34,22 +34,37 @@ export interface Site {
   readonly kube: (words: string) => Promise<string>;
 }
 
+/** Other nodes than those of a game day, or another `landfall` that creates the cluster. */
+interface Variant extends Pick<Desk, 'main'> {
+  readonly nodes?: readonly string[];
+}
+
 /**
  * Creates the lab and the cluster. Removes the lab if this fails.
  * @param name of both.
  * @param more lines for cluster.yaml.
  */
-export async function makeSite(name: string, more = '', kubernetes = '1.36'): Promise<Site> {
+export async function makeSite(
+  name: string,
+  more = '',
+  kubernetes = '1.36',
+  variant: Variant = {},
+): Promise<Site> {
   try {
-    return await made(name, more, kubernetes);
+    return await made(name, more, kubernetes, variant);
   } catch (e) {
     await labDown(name, () => undefined).catch(() => undefined);
     throw e;
   }
 }
 
-async function made(name: string, more: string, kubernetes: string): Promise<Site> {
-  const lab = await freshLab(name, HOSTS);
+async function made(
+  name: string,
+  more: string,
+  kubernetes: string,
+  { nodes, ...creator }: Variant,
+): Promise<Site> {
+  const lab = await freshLab(name, nodes ?? HOSTS);
   const place = desk();
   const addressOf = (host: string): string => lab.hosts.find((one) => one.name === host)?.address ?? '';
   const address = addressOf('cp-0').replace(/\.\d+$/, '.200');
@@ -58,9 +73,9 @@ async function made(name: string, more: string, kubernetes: string): Promise<Sit
   put(
     place,
     'cluster.yaml',
-    `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}"\nlab: ${name}\nendpoint: { virtualIP: ${address} }\n${more}nodes:\n${[...PLANES, ...WORKERS].map(node).join('')}`,
+    `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}"\nlab: ${name}\nendpoint: { virtualIP: ${address} }\n${more}nodes:\n${(nodes ?? [...PLANES, ...WORKERS]).map(node).join('')}`,
   );
-  await well(place, 'apply', '--yes');
+  await well({ ...place, ...creator }, 'apply', '--yes');
   return { lab, place, address, addressOf, kube: (words) => kubectl(lab, words) };
 }
 

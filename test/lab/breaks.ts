@@ -1,4 +1,5 @@
 import { type Breaks, refused, standIn, tell } from './hands.ts';
+import { SETTINGS_BREAKS } from './settings/breaks.ts';
 import { HOST_BREAKS } from './host-breaks.ts';
 
 /*
@@ -69,6 +70,7 @@ const HANGS = 'everything that calls a hanging service has to wait';
 
 export const BREAKS: Readonly<Record<string, Breaks>> = {
   ...HOST_BREAKS,
+  ...SETTINGS_BREAKS,
   'preflight/ssh-port': {
     cannot: 'on a running cluster, sshd itself uses this port',
     fresh: [

@@ -25,6 +25,7 @@ import {
 } from './harness.ts';
 import { DEEPER } from '../thorough.ts';
 import { type Origin, originOf, resetTests, takesAway } from './create/reset.ts';
+import { expectNewDefaults } from './settings/read-back.ts';
 import { differences, snapshot, stamps } from './snapshot.ts';
 
 /*
@@ -220,6 +221,8 @@ test('--only and --node limit what plan and apply touch', async () => {
   ])
     expect((await landfall(place, 'plan', ...words)).status).toBe(2);
 });
+
+test('the components run with the defaults of a new cluster', () => expectNewDefaults(lab, HOST));
 
 test('the kubeconfig works from an ordinary shell, and merges into an existing one', async () => {
   const kubectl = join(place.dir, 'kubectl');

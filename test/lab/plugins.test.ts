@@ -56,10 +56,12 @@ async function wish(network: Readonly<Record<string, string | number>>): Promise
   const { lock } = JSON.parse((await well(place, 'plan', '--json', ...only(['preflight']))).stdout) as {
     lock: Lock;
   };
+  // The depot has the files of the oldest release of Calico.
+  const release = { ...lock.network, ...(network['plugin'] === 'calico' && PLUGINS.calico.releases[0]) };
   const files = Object.fromEntries(
-    Object.entries(lock.network.files).map(([url, sum]) => [url, depot.sums[url] ?? sum]),
+    Object.entries(release.files).map(([url, sum]) => [url, depot.sums[url] ?? sum]),
   );
-  put(place, 'landfall.lock', lockText({ ...lock, network: { ...lock.network, files } }));
+  put(place, 'landfall.lock', lockText({ ...lock, network: { ...release, files } }));
 }
 
 async function made(steps: readonly string[]): Promise<readonly string[]> {

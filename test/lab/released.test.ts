@@ -1,7 +1,5 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Lab } from '../../src/lab/spec.ts';
 import { historyFolder } from '../../src/run/history.ts';
@@ -19,6 +17,7 @@ import {
   well,
   wellOnHost,
 } from './harness.ts';
+import { isHere, released } from './released.ts';
 import { LEFT } from './snapshot.ts';
 
 /*
@@ -26,9 +25,6 @@ import { LEFT } from './snapshot.ts';
  * run in this order.
  */
 
-const RELEASED = 'd0e37ca';
-/** A shallow clone does not contain the released version. */
-const isHere = spawnSync('git', ['cat-file', '-e', `${RELEASED}^{commit}`]).status === 0;
 const NAME = 'test-released';
 /**
  * The steps that this version adds to a cluster of the released one. This one makes sure that files are on the disk, not only in memory.
@@ -40,16 +36,6 @@ let build: string;
 let old: Desk;
 let mine: Desk;
 let before: string;
-
-/** Builds the released version from the history of this repository, with today's packages. */
-function released(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'landfall-released-'));
-  const archive = execFileSync('git', ['archive', RELEASED], { maxBuffer: 2 ** 28 });
-  execFileSync('tar', ['-x', '-C', folder], { input: archive });
-  symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
-  execFileSync(join(folder, 'scripts/build.sh'), { stdio: 'pipe' });
-  return folder;
-}
 
 describe.runIf(isHere)('a cluster of the released version', () => {
   beforeAll(async () => {
@@ -70,6 +56,7 @@ describe.runIf(isHere)('a cluster of the released version', () => {
 
   test('plan shows only the steps that this version adds', async () => {
     expect(await openSteps(mine)).toEqual(ADDED);
+    expect((await well(mine, 'plan')).stderr).toMatch(/^A new cluster would have .* defaults --adopt$/m);
   });
 
   test('apply carries out a plan that the released version has saved', async () => {

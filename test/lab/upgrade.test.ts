@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { THOROUGH } from '../thorough.ts';
 import { cleared, landfall, nothingLeft, put, said, well } from './harness.ts';
 import { eventually } from './live.ts';
+import { expectNewDefaults } from './settings/read-back.ts';
 import { BLOCKERS, CONTROL_PLANE_BLOCKERS, plant, plantInControlPlane } from './upgrade-blockers.ts';
 import { filesOf, nodeVersions, type WebCluster, webCluster } from './upgrading.ts';
 import { visitor, WEB } from './visitor.ts';
@@ -63,6 +64,7 @@ test('upgrade --to changes the version in cluster.yaml, and upgrades one node af
   expect(await nodeVersions(cluster)).toEqual(['v1.37.3', 'v1.37.3']);
   expect(filesOf(place)[0]).toContain('kubernetes: "1.37" # by the sea');
   await nothingLeft(place);
+  await expectNewDefaults(lab, 'cp-0', ['worker-0']);
 });
 
 test('the only control plane cannot be rolled back once the new version has run', async () => {

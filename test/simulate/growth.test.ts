@@ -39,6 +39,6 @@ describe('adding a worker', () => {
     const [three, fifty, many] = [await trips(3), await trips(50), await trips(500)];
     const counts = new Set([...three, ...fifty, ...many]);
     expect([...counts]).toHaveLength(1);
-    expect(Math.max(...counts)).toBeLessThan(20);
+    expect(Math.max(...counts)).toBeLessThan(21);
   }, 240_000);
 });

@@ -18,8 +18,8 @@ kubernetes: "1.36"
 
 # You cannot change these settings later. pods and services must not contain addresses that the nodes connect to.
 network:
-# flannel is the smallest and works in any network. calico and cilium support NetworkPolicies. none: install your own.
-  plugin: flannel
+# calico, cilium, flannel (the smallest), or none to install your own. NetworkPolicies work with all three.
+  plugin: calico
 # You can also set encapsulation (vxlan, cross-subnet, none), mtu, and with cilium kubeProxy: replace. By default,
 # Landfall chooses encapsulation and mtu for your hosts, and records them in landfall.lock.
 # Does not overlap with the networks around web-1: 10.0.0.0/24 (eth0) and 10.244.7.0/24 (wg0).
@@ -34,6 +34,8 @@ network:
 
 # cri-o is made for Kubernetes and has a release for each minor version. Most clusters use containerd.
 #runtime: cri-o
+
+# A new cluster has an audit log, encrypted Secrets, Pod Security and more. landfall defaults lists their fields.
 
 # Landfall uses your ssh_config and ssh-agent. Settings in this section have priority.
 #ssh: {}

@@ -46,6 +46,7 @@ export function sampleLock(cluster: Cluster): Lock {
   const minor = exact.split('.').slice(0, 2).join('.');
   return {
     kubernetes: exact,
+    defaults: 2,
     packages: {
       kubeadm: `${exact}-1.1`,
       kubelet: `${exact}-1.1`,
@@ -252,6 +253,15 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
       },
     },
   ],
+  [
+    'apiServer.anonymous, apiServer.args and kubelet.config',
+    {
+      ...SAMPLE_CLUSTER,
+      apiServer: { anonymous: 'health', args: { 'event-ttl': '6h' } },
+      kubelet: { config: { registryPullQPS: 10 } },
+    },
+  ],
+  ['network.policies: ignore', network({ policies: 'ignore' })],
   ['runtime: containerd', { ...SAMPLE_CLUSTER, runtime: 'containerd' }],
   ['firewall.mode: enforce', { ...SAMPLE_CLUSTER, firewall: { mode: 'enforce', allow: [] } }],
   ['firewall.mode: none', { ...SAMPLE_CLUSTER, firewall: { mode: 'none', allow: [] } }],

@@ -1,6 +1,8 @@
 import { nearest } from '../../config/text/nearest.ts';
 import { Problem } from '../../model/problem.ts';
-import { diagnosisText, explainText, sharedTroubleText } from '../../report/explain.ts';
+import { answerText, stepsFor } from '../../report/defaults.ts';
+import { DEFAULTS } from '../../steps/defaults/defaults.ts';
+import { defaultText, diagnosisText, explainText, sharedTroubleText } from '../../report/explain.ts';
 import { documentText } from '../../report/json.ts';
 import type { Look } from '../../report/look.ts';
 import { moment } from '../../report/words.ts';
@@ -75,7 +77,7 @@ async function lastResults(context: Context, flags: GlobalFlags, step: string, l
 function footerText(look: Look): string {
   const names = [...new Set(TROUBLES.map(({ id }) => `trouble/${id}`))].join(', ');
   return look.spell(
-    `\nExplain a step:       ${look.paint.command('landfall explain STEP')}\nExplain a diagnosis:  ${look.paint.command('landfall explain H14')}\nCommon problems:      ${names}\n`,
+    `\nExplain a step:       ${look.paint.command('landfall explain STEP')}\nExplain a diagnosis:  ${look.paint.command('landfall explain H14')}\nExplain a default:    ${look.paint.command('landfall explain C19')}\nCommon problems:      ${names}\n`,
   );
 }
 
@@ -125,7 +127,21 @@ function troubleOf(word: string, list: readonly ListedStep[]): Trouble {
   });
 }
 
-/** Explains a step or a diagnosis, or lists a group of steps. */
+function explainDefault(word: string, isJson: boolean, look: Look): string {
+  const found = DEFAULTS[Number(word.slice(1)) - 1];
+  if (found === undefined)
+    throw new Problem({
+      code: 'explain/unknown',
+      summary: `there is no default called ${word}`,
+      try: `a number from C01 to C${DEFAULTS.length}`,
+      exit: 2,
+    });
+  return isJson
+    ? documentText({ ...found, answer: answerText(found.answer), steps: stepsFor(found) })
+    : defaultText(found, look);
+}
+
+/** Explains a step, a diagnosis or a default, or lists a group of steps. */
 export const explain: Action<ExplainFlags> = async (context, flags, [word]) => {
   const list = await stepsToExplain(context, flags, word);
   const { stdout } = context.process;
@@ -141,11 +157,19 @@ export const explain: Action<ExplainFlags> = async (context, flags, [word]) => {
     stdout.write(diagnosisText(id, found, look));
     return 0;
   }
+  if (word !== undefined && /^C\d+$/i.test(word)) {
+    stdout.write(explainDefault(word, flags.json, look));
+    return 0;
+  }
   if (word?.startsWith('trouble/') === true) {
     stdout.write(sharedTroubleText(troubleOf(word, list), look));
     return 0;
   }
-  const exact = list.find(({ step }) => step.id === word);
+  const isAsked = ({ step }: ListedStep): boolean => step.id === word;
+  // A default can name a step that this cluster does not have.
+  const exact =
+    list.find(isAsked) ??
+    (DEFAULTS.flatMap(stepsFor).includes(word ?? '') ? stepsOfAllSettings().find(isAsked) : undefined);
   if (exact !== undefined) {
     const { step, phase } = exact;
     const here = await lastResults(context, flags, step.id, look);

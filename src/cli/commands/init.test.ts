@@ -53,7 +53,7 @@ describe('init on a terminal', () => {
     expect(written(cwd)).toMatchObject({
       name: 'harbour',
       kubernetes: '1.36',
-      network: { plugin: 'flannel' },
+      network: { plugin: 'calico' },
       nodes: [{ name: 'cp-0', address: 'harbour-1' }],
     });
   });

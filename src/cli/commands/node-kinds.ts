@@ -28,7 +28,7 @@ function kindOf({ node, facts }: KnownNode, isShared: (mark: string) => boolean)
     productUuid: '',
     epoch: '',
     defaultAddress: '',
-    memory: 0,
+    memory: Math.round(facts.memory / 1024 ** 3),
     available: {},
     addresses: facts.addresses.map(({ device, prefix }) => `${device}/${prefix}`),
     links: facts.links.map(({ device, mtu }) => `${device} ${mtu}`),

@@ -3,6 +3,7 @@ import { endpointChange } from '../../plan/move.ts';
 import { isEmpty } from '../../plan/plan.ts';
 import { documentText } from '../../report/json.ts';
 import { planText } from '../../report/plan.ts';
+import { missingDefaultsText } from '../../report/settings.ts';
 import { count } from '../../report/words.ts';
 import { quorumLost } from '../../run/quorum-lost.ts';
 import { survey } from '../../run/survey.ts';
@@ -58,6 +59,8 @@ export const plan: Action<PlanFlags> = async (context, flags) => {
           upgrade: await upgradeOutlook(loaded, found.plan),
         }),
       );
+      const missing = missingDefaultsText({ cluster, lock: found.plan.lock }, called);
+      if (missing !== undefined) printMessage(context, flags, missing);
       const move = endpointChange(cluster, found.plan);
       if (move !== undefined)
         printMessage(

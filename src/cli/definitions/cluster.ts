@@ -46,7 +46,12 @@ export const init = command<InitFlags>({
     user: textFlag('SSH user (default: from your ssh_config)', 'NAME'),
     sshConfig: textFlag('ssh_config to use instead of your own', 'FILE'),
     kubernetes: textFlag('Minor or exact version (default: 1.36)', 'VERSION'),
-    plugin: { kind: 'enum', values: PLUGINS, optional: true, brief: 'Network plugin (default: flannel)' },
+    plugin: {
+      kind: 'enum',
+      values: PLUGINS,
+      optional: true,
+      brief: 'Network plugin (default: calico; in a lab, flannel)',
+    },
     virtualIp: textFlag('Free address that several control planes share', 'ADDRESS'),
     lab: textFlag('Use the hosts of this lab', 'NAME'),
     offline: booleanFlag('Do not connect to any host'),
@@ -212,11 +217,12 @@ export const explain = command<ExplainFlags>({
     ['explain kernel/ip-forward', 'one step, and the result of its last check'],
     ['explain', 'the list of all steps'],
     ['explain H14', 'a diagnosis, and the steps where it can occur'],
+    ['explain C19', 'a questionable default of kubeadm, and what Landfall does about it'],
     ['explain trouble/api', 'problems of many steps: disk, packages, images, api, kubelet, network'],
   ],
   flags: { full: booleanFlag('Show every command in full') },
   args: [step],
-  ends: { 2: 'there is no such step, group or diagnosis' },
+  ends: { 2: 'there is no such step, group, diagnosis or default' },
   load: async () => (await import('../commands/explain.ts')).explain,
 });
 

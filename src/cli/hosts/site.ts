@@ -1,4 +1,5 @@
 import type { Loaded } from '../../config/load.ts';
+import { withDefaults } from '../../config/lock/defaults.ts';
 import { lockedFor } from '../../config/lock/lock.ts';
 import { pathFrom } from '../../config/text/file.ts';
 import type { Cluster, Node } from '../../model/cluster.ts';
@@ -121,7 +122,8 @@ export async function withSite<T>(loaded: Loaded, work: (site: Site) => Promise<
     resolve: (cluster, facts, known) => {
       const files = Object.values(facts).flatMap(({ signingKeys = {} }) => Object.values(signingKeys));
       // A saved plan keeps the lock that the user reviewed.
-      if (known !== undefined) return known === lock ? withFingerprints(known, files) : known;
+      if (known !== undefined)
+        return known === lock ? withDefaults(withFingerprints(known, files), held, facts) : known;
       const unfinished = unfinishedLock(loaded, facts);
       if (unfinished !== undefined) return withFingerprints(unfinished, files);
       const { available = {}, keys = {} } = Object.values(facts)[0] ?? {};
@@ -134,7 +136,7 @@ export async function withSite<T>(loaded: Loaded, work: (site: Site) => Promise<
       );
       if (packages instanceof Problem) throw packages;
       const network = resolveNetwork(cluster, facts, held?.network);
-      if (!('field' in network)) return { ...packages, network };
+      if (!('field' in network)) return withDefaults({ ...packages, network }, held, facts);
       const { field, ...said } = network;
       throw new Problem({
         code: `network/${field}`,

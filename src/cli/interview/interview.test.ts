@@ -77,14 +77,14 @@ describe('an interview', () => {
       'Host [undefined]',
       'Name of the node [web-1]',
       'Kubernetes [1.36]',
-      'Network plugin (flannel, calico, cilium, none) [flannel]',
+      'Network plugin (flannel, calico, cilium, none) [calico]',
     ]);
     expect(it.questions.every(({ why }) => why?.endsWith('.'))).toBe(true);
     expect(it.questions[1]?.choices).toEqual(['1  cp-0  10.0.0.11', '2  web']);
     expect(clusterOf(outcome)).toMatchObject({
       name: 'harbour',
       kubernetes: '1.36',
-      network: { plugin: 'flannel', pods: '10.200.0.0/16', services: '10.96.0.0/16' },
+      network: { plugin: 'calico', pods: '10.200.0.0/16', services: '10.96.0.0/16' },
       nodes: [{ name: 'web-1', address: 'cp-0', hostKey: READ.hostKey }],
     });
     const text = initialText(outcome.initial);
@@ -201,10 +201,12 @@ describe('an interview', () => {
     const outcome = await interview({ ...GIVEN, hosts }, nobody());
     expect(clusterOf(outcome)).toMatchObject({
       name: 'harbour',
-      network: { plugin: 'flannel', pods: '10.200.0.0/16' },
+      network: { plugin: 'calico', pods: '10.200.0.0/16' },
       nodes: [{ name: 'web-1', address: '10.0.0.11' }],
     });
-    expect(initialText(outcome.initial)).toContain('#  plugin: flannel');
+    expect(initialText(outcome.initial)).toContain('\n  plugin: calico');
+    const inLab = await interview({ ...GIVEN, hosts, lab: 'trial' }, nobody());
+    expect(clusterOf(inLab).network.plugin).toBe('flannel');
     const unasked = await interview({ ...GIVEN, hosts }, nobody({ is: 'unasked' }));
     expect(initialText(unasked.initial)).toContain('# cp-0 was not checked: these are default values.');
   });

@@ -12,6 +12,7 @@ import {
   nodeQuestion,
   otherHostQuestion,
   pluginQuestion,
+  proposedPlugin,
   type Question,
   SKIP_CHECK,
   versionQuestion,
@@ -79,7 +80,7 @@ function initialOf(given: KnownValues, hosts: readonly HostArgument[]): Initial 
     name: given.name ?? given.suggested,
     nodes: hosts.map(({ address }, i) => ({ name: names[i] ?? '', address, role: 'control-plane' })),
     ...(given.kubernetes === undefined ? {} : { kubernetes: given.kubernetes }),
-    ...(given.plugin === undefined ? {} : { network: { plugin: given.plugin } }),
+    network: { plugin: given.plugin ?? proposedPlugin(given.lab) },
     ...(given.lab === undefined ? {} : { lab: given.lab }),
     ssh,
   };
@@ -149,7 +150,10 @@ export async function interview(given: KnownValues, io: InterviewIO): Promise<In
   const plugin =
     given.plugin ??
     (io.asks
-      ? await askUntilValid(pluginQuestion(), (answer) => [{ ...known, kubernetes, plugin: answer }, host])
+      ? await askUntilValid(pluginQuestion(given.lab), (answer) => [
+          { ...known, kubernetes, plugin: answer },
+          host,
+        ])
       : undefined);
   const all: KnownValues = { ...known, kubernetes, ...(plugin === undefined ? {} : { plugin }) };
   const initial = initialOf(all, [{ ...host, name: node }]);

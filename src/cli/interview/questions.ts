@@ -1,5 +1,5 @@
 import { suggestNodeName } from '../../config/edit/write.ts';
-import { NETWORK_PLUGINS } from '../../model/cluster.ts';
+import { NETWORK_PLUGINS, type NetworkPlugin } from '../../model/cluster.ts';
 import { DEFAULT_MINOR, END_OF_LIFE, formatMinor, SUPPORTED_MINORS } from '../../model/version.ts';
 import { listed } from '../../report/words.ts';
 import type { Alias } from '../../ssh/aliases.ts';
@@ -80,11 +80,16 @@ export function virtualAddressQuestion(): Question {
   };
 }
 
+/** The network plugin that init proposes. A lab may have no way to download Calico. */
+export function proposedPlugin(lab: string | undefined): NetworkPlugin {
+  return lab === undefined ? 'calico' : 'flannel';
+}
+
 /** Asks for the network plugin. */
-export function pluginQuestion(): Question {
+export function pluginQuestion(lab: string | undefined): Question {
   return {
-    why: 'flannel is the smallest and works on any network. calico and cilium also support NetworkPolicy. With none, you install your own. It cannot be changed later.',
+    why: 'calico and cilium have NetworkPolicy built in. flannel is the smallest, and needs a second program for it. With none, you install your own. It cannot be changed later.',
     prompt: `Network plugin (${NETWORK_PLUGINS.join(', ')})`,
-    proposal: NETWORK_PLUGINS[0],
+    proposal: proposedPlugin(lab),
   };
 }

@@ -68,3 +68,32 @@ function edited(text: string, tree: Tree, line: string): string {
   const gap = text === '' || text.endsWith('\n') ? '' : eol;
   return `${text}${gap}ssh:${eol}  ${line}${eol}`;
 }
+
+/**
+ * Sets a field of a top-level section in a valid cluster.yaml, and changes nothing else. A new section comes before `nodes` and its comments.
+ * @param value a number, a boolean or a word.
+ */
+export function withField(
+  text: string,
+  section: string,
+  field: string,
+  value: string | number | boolean,
+): string {
+  const { tree } = readTree(asText('cluster.yaml', text));
+  if (tree?.is !== 'map') return text;
+  const eol = text.includes('\r\n') ? '\r\n' : '\n';
+  const isJson = text[tree.at.start] === '{';
+  const word = (one: string | number | boolean): string => (isJson ? JSON.stringify(one) : String(one));
+  const written = treeAt(tree, [section, field]);
+  if (written !== undefined) return splice(text, written.at.start, written.at.end, word(value));
+  const line = `${word(field)}: ${word(value)}`;
+  const map = treeAt(tree, [section]);
+  if (map?.is === 'map') return intoMap(text, map, line, eol);
+  if (isJson) return intoMap(text, tree, `${word(section)}: { ${line} }`, eol);
+  const nodes = keyAt(tree, ['nodes'])?.start ?? tree.at.start;
+  let at = lineStart(text, nodes);
+  const indent = text.slice(at, nodes);
+  while (at > tree.at.start && text.startsWith(`${indent}#`, lineStart(text, at - 1)))
+    at = lineStart(text, at - 1);
+  return splice(text, at, at, `${indent}${section}:${eol}${indent}  ${line}${eol}${eol}`);
+}

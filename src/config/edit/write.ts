@@ -68,7 +68,7 @@ ${line(initial.endpoint, 'address', `${endpointName(initial.name)}:6443`)}
 
 # You cannot change these settings later. pods and services must not contain addresses that the nodes connect to.
 ${head('network', hasNetwork)}
-# flannel is the smallest and works in any network. calico and cilium support NetworkPolicies. none: install your own.
+# calico, cilium, flannel (the smallest), or none to install your own. NetworkPolicies work with all three.
 ${line(network.plugin, 'plugin', defaults.plugin)}
 # You can also set encapsulation (vxlan, cross-subnet, none), mtu, and with cilium kubeProxy: replace. By default,
 # Landfall chooses encapsulation and mtu for your hosts, and records them in landfall.lock.
@@ -81,6 +81,8 @@ ${line(network.services, 'services', defaults.services)}
 
 # cri-o is made for Kubernetes and has a release for each minor version. Most clusters use containerd.
 #runtime: cri-o
+
+# A new cluster has an audit log, encrypted Secrets, Pod Security and more. landfall defaults lists their fields.
 
 # Landfall uses your ssh_config and ssh-agent. Settings in this section have priority.
 ${sshText(ssh)}

@@ -104,11 +104,12 @@ function invalidField(
   if (tree?.is === 'broken') return [];
   if (tree === undefined) return meant.has(pathName(path)) ? [] : [missing(page, path)];
   if (issue.code === 'invalid_key') {
+    const undashed = /^--?([a-z][a-z0-9-]*)$/.exec(String(path.at(-1)))?.[1];
     const parts = {
       code: 'config/key',
       summary: `${pathName(path.slice(0, -1))} has an invalid key`,
       why: reasonAt(page.schema, path.slice(0, -1)) ?? 'its keys have a certain format',
-      try: 'remove it',
+      try: undashed === undefined ? 'remove it' : `write ${undashed}`,
     };
     return [keyProblem(page, path, parts)];
   }

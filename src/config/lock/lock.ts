@@ -61,11 +61,9 @@ export function parseLock(text: Text): { readonly lock: HeldLock; readonly line:
   const { data, problems: ofShape } = checkShape(page);
   const found = [...problems, ...ofShape, ...(data === undefined ? [] : contradictions(page, data))];
   if (found.length > 0 || data === undefined) throw withAdvice(found);
-  const { kubernetes, packages, keys, network, images } = data;
+  const { apiVersion: _, kind: __, keys, network, ...rest } = data;
   const lock = {
-    kubernetes,
-    packages,
-    images,
+    ...rest,
     ...(keys === undefined ? {} : { keys }),
     ...(network === undefined ? {} : { network: networkOfFile(network) }),
   };
@@ -91,13 +89,14 @@ export function lockedFor(cluster: Cluster, held: HeldLock): Lock | undefined {
 
 /** The lock without its network, if that part is complete and matches cluster.yaml. */
 export function lockedPackages(cluster: Cluster, held: HeldLock): ResolvedPackages | undefined {
-  const { kubernetes, packages, keys, images } = held;
+  const { network: _, ...rest } = held;
+  const { packages, keys } = rest;
   if (keys === undefined || !meetsVersion(cluster, held)) return undefined;
   const lacks = runtimesOf(cluster).some(
     (runtime) =>
       packages[RUNTIME_PACKAGES[runtime]] === undefined || keys[RUNTIME_KEYS[runtime]] === undefined,
   );
-  return lacks ? undefined : { kubernetes, packages, keys, images };
+  return lacks ? undefined : { ...rest, keys };
 }
 
 /** Whether the Kubernetes version of a lock matches cluster.yaml. */

@@ -27,7 +27,7 @@ describe('choosing the network', () => {
     expect(resolved(harbourWith({ plugin: 'none' }))).toEqual({ plugin: 'none', files: {}, images: [] });
     for (const plugin of ['flannel', 'calico', 'cilium'] as const) {
       const { encapsulations, releases } = PLUGINS[plugin];
-      const [{ version, files, images }] = releases;
+      const { version, files, images } = releases.at(-1) ?? releases[0];
       const lock = resolved(harbourWith({ plugin }));
       expect(lock).toMatchObject({ plugin, version, files, images, mtu: 1450 });
       expect(encapsulations).toContain(lock.encapsulation);
@@ -46,7 +46,7 @@ describe('choosing the network', () => {
     const versions = SUPPORTED_MINORS.map(
       (minor) => resolved({ ...harbourWith({ plugin: 'calico' }), kubernetes: `1.${minor}` }).version,
     );
-    expect(versions).toEqual(['3.32.1', '3.32.1', '3.33.0']);
+    expect(versions).toEqual(['3.32.1', '3.33.0', '3.33.0']);
   });
   it('uses the network device with the address that the other nodes use', () => {
     const node: Node = {
@@ -99,11 +99,22 @@ describe('the network in a lock', () => {
       encapsulation: 'cross-subnet',
     });
   });
+  it('is found again from the files on the hosts when the lock was lost', () => {
+    const [{ version, files }] = PLUGINS.calico.releases;
+    expect(resolved(calico, { 'cp-0': { ...FACTS, pluginFiles: Object.values(files) } })).toMatchObject({
+      version,
+      files,
+    });
+  });
   it('is replaced with another plugin', () =>
     expect(resolved(HARBOUR, facts, held)).toEqual(resolved(HARBOUR)));
 
   it('changes with the Kubernetes minor version only if the release does not support it', () => {
-    const old = { ...resolved(calico), encapsulation: 'vxlan', mtu: 1400 } as const;
+    const old = {
+      ...resolved({ ...calico, kubernetes: '1.35' }),
+      encapsulation: 'vxlan',
+      mtu: 1400,
+    } as const;
     const newer = { ...calico, kubernetes: '1.37.2' };
     expect(lockedNetwork({ ...calico, kubernetes: '1.35' }, old)).toBe(old);
     expect(lockedNetwork(newer, old)).toBeUndefined();

@@ -49,6 +49,25 @@ function newRelease(cluster: Cluster, plugin: InstalledPlugin): PluginRelease {
   return release;
 }
 
+/** The release that the hosts have downloaded. A cluster whose landfall.lock was lost must not get the release of a new one. */
+function downloadedRelease(
+  plugin: InstalledPlugin,
+  facts: Readonly<Record<string, Facts>>,
+): NetworkLock | undefined {
+  const sums = new Set(Object.values(facts).flatMap(({ pluginFiles = [] }) => pluginFiles));
+  const downloaded = ({ files }: PluginRelease): PluginRelease['files'] =>
+    Object.fromEntries(Object.entries(files).filter(([, sum]) => sums.has(sum)));
+  const release = PLUGINS[plugin].releases.findLast((one) => Object.keys(downloaded(one)).length > 0);
+  return (
+    release && {
+      plugin,
+      version: release.version,
+      images: release.images,
+      files: filesForUpgrade(release, downloaded(release)),
+    }
+  );
+}
+
 /**
  * Chooses the plugin release, the encapsulation and the MTU. Values in the lock are kept if they match cluster.yaml:
  * a new node must not change how the other nodes communicate.
@@ -75,10 +94,11 @@ export function resolveNetwork(
     ...(network.mtu === undefined ? {} : { mtu: network.mtu }),
   });
   if ('field' in path) return path;
-  if (same !== undefined && isKept(same, cluster)) return { ...same, plugin, ...path };
+  const present = same ?? downloadedRelease(plugin, facts);
+  if (present !== undefined && isKept(present, cluster)) return { ...present, plugin, ...path };
   const release = newRelease(cluster, plugin);
   const { version, images } = release;
   const isRunning = Object.values(facts).some(({ member }) => member === true);
-  const files = same !== undefined && isRunning ? filesForUpgrade(release, same.files) : release.files;
+  const files = present !== undefined && isRunning ? filesForUpgrade(release, present.files) : release.files;
   return { plugin, version, ...path, files, images };
 }

@@ -39,6 +39,10 @@ export const lockFile = z.strictObject({
       format: 'major, minor and patch version: 1.36.3',
       examples: ['1.36.3'],
     }),
+  defaults: z
+    .literal(2)
+    .exactOptional()
+    .meta({ description: 'The defaults that the cluster was created with.', examples: [2] }),
   packages: z
     .strictObject({
       kubeadm: version,

@@ -24,6 +24,7 @@ export function lockText(lock: Lock): string {
     apiVersion: 'landfall/v1',
     kind: 'Lock',
     kubernetes: lock.kubernetes,
+    defaults: lock.defaults,
     packages: Object.fromEntries(PINNED_PACKAGES.flatMap((name) => present(name, lock.packages[name]))),
     keys: Object.fromEntries(KEYS.flatMap((name) => present(name, lock.keys[name]))),
     network: {

@@ -10,6 +10,9 @@ import { host } from './host.ts';
 import { proxy, trust } from './outside.ts';
 import { upgrade } from './upgrade.ts';
 import { registries } from './registries.ts';
+import { componentSections } from './components.ts';
+import { securitySections } from './security.ts';
+import { defaultOf } from './setting.ts';
 import { LABEL, node, ssh } from './nodes.ts';
 
 const cidr = { wanted: 'an IPv4 network', format: 'an address and a prefix length: 10.244.0.0/16' };
@@ -106,7 +109,7 @@ const network = z.strictObject({
     .default('flannel')
     .meta({
       description: 'The network plugin: `flannel`, `calico`, `cilium`, or `none` to install your own.',
-      why: 'flannel is the smallest and works in any network, but it ignores NetworkPolicies. Calico and Cilium enforce them. With `none`, the nodes stay NotReady until you install a plugin. Choose before you create the cluster: Landfall does not replace the plugin of a running cluster.',
+      why: '`landfall init` writes `calico`, except for a lab. flannel is the smallest, and needs a second program for NetworkPolicies. With `none`, the nodes stay NotReady until you install a plugin. Choose before you create the cluster: Landfall does not replace the plugin of a running cluster.',
       examples: ['flannel', 'calico', 'cilium', 'none'],
     }),
   encapsulation: z
@@ -141,6 +144,16 @@ const network = z.strictObject({
       description: 'Whether kube-proxy handles Services on each node (`keep`), or Cilium does (`replace`).',
       why: 'kube-proxy is part of Kubernetes and works with every plugin. Cilium uses eBPF, which stays fast with many Services. Landfall can replace kube-proxy only with Cilium.',
       examples: ['keep', 'replace'],
+    }),
+  policies: z
+    .enum(['enforce', 'ignore'])
+    .optional()
+    .meta({
+      description:
+        'Whether NetworkPolicies have an effect with flannel. `enforce` runs kube-network-policies on every node. Calico and Cilium always enforce them.',
+      why: 'flannel alone accepts a NetworkPolicy without an error, and blocks nothing.',
+      byDefault: defaultOf('network', 'policies'),
+      examples: ['enforce', 'ignore'],
     }),
   pods: z
     .string()
@@ -220,6 +233,8 @@ export const clusterFile = z.strictObject({
   etcd: etcd.prefault({}).meta({
     description: 'etcd, the database of the cluster. It runs on every control plane.',
   }),
+  ...securitySections,
+  ...componentSections,
   registries: registries.optional().meta({
     description: 'Mirrors and logins for container images.',
     byDefault: 'no mirrors and no logins',

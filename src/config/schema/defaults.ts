@@ -4,6 +4,7 @@ import { isIPv4 } from '../../model/network.ts';
 import type { Authority } from '../../model/outside.ts';
 import type { Firewall } from '../../model/firewall.ts';
 import type { Registries } from '../../model/registries.ts';
+import { SETTING_SECTIONS } from '../../model/settings.ts';
 import type { ClusterFile } from './cluster.ts';
 
 /** The port of the API server; the default of kubeadm. */
@@ -31,9 +32,12 @@ export function complete(file: ClusterFile, authorities: readonly Authority[] = 
     kubernetes: file.kubernetes,
     endpoint: completeEndpoint(file),
     certificates: completeCertificates(file.certificates),
-    network: completeNetwork(file.network),
+    network: present(file.network),
     runtime: file.runtime,
     etcd: file.etcd,
+    ...Object.fromEntries(
+      SETTING_SECTIONS.flatMap((name) => (file[name] === undefined ? [] : [[name, file[name]]])),
+    ),
     ...(file.registries === undefined ? {} : { registries: completeRegistries(file.registries) }),
     ...(file.trust === undefined ? {} : { trust: authorities }),
     ...(file.proxy === undefined ? {} : { proxy: present(file.proxy) }),
@@ -86,14 +90,6 @@ function routerIdOf(address: string): number {
   return last === 0 ? 255 : last;
 }
 
-function completeNetwork({ encapsulation, mtu, ...network }: ClusterFile['network']): Cluster['network'] {
-  return {
-    ...network,
-    ...(encapsulation === undefined ? {} : { encapsulation }),
-    ...(mtu === undefined ? {} : { mtu }),
-  };
-}
-
 function completeNode(node: ClusterFile['nodes'][number], only: boolean): Node {
   const internal = node.internalAddress ?? (isIPv4(node.address) ? node.address : undefined);
   return {
@@ -105,6 +101,7 @@ function completeNode(node: ClusterFile['nodes'][number], only: boolean): Node {
     ...(node.labels === undefined ? {} : { labels: node.labels }),
     ...(node.taints === undefined ? {} : { taints: node.taints }),
     ...(node.runtime === undefined ? {} : { runtime: node.runtime }),
+    ...(node.kubelet === undefined ? {} : { kubelet: present(node.kubelet) }),
     ...(node.slowDisk === true ? { slowDisk: true } : {}),
     ...(node.hostKey === undefined ? {} : { hostKey: node.hostKey }),
   };

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { RUNTIMES } from '../../model/runtime.ts';
+import { kubelet } from './kubelet.ts';
 import { ADDRESS, HOST_KEY, IPV4, LABEL_KEY, LABEL_VALUE, NAME, PATH, TAINT, USER } from './format.ts';
 
 declare module 'zod' {
@@ -175,6 +176,10 @@ export const node = z.strictObject({
       byDefault: 'the `runtime` of the cluster',
       examples: ['containerd'],
     }),
+  kubelet: kubelet.optional().meta({
+    description: 'The settings of kubelet in which this node differs from the others.',
+    byDefault: 'the section `kubelet`',
+  }),
   slowDisk: z
     .boolean()
     .optional()

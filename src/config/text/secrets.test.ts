@@ -44,8 +44,11 @@ describe('keys of secrets', () => {
     '%s is one of them',
     (key) => expect(namesSecret(key)).toBe(true),
   );
-  it('no field of cluster.yaml is one, except `host.ssh.passwords`, which is true or false', () => {
+  it('no field of cluster.yaml is one, except the section `secrets`, and `host.ssh.passwords`, which is true or false', () => {
     const names = fieldsOf(clusterFile).map(({ name }) => name);
-    expect(names.filter((name) => namesSecret(name.split('.').at(-1) ?? ''))).toEqual(['host.ssh.passwords']);
+    expect(names.filter((name) => namesSecret(name.split('.').at(-1) ?? ''))).toEqual([
+      'secrets',
+      'host.ssh.passwords',
+    ]);
   });
 });

@@ -91,6 +91,10 @@ export function secretsOf(text: { readonly content: string }): readonly Hidden[]
   return found;
 }
 
+/** Whether the section `secrets` contains nothing but its own fields, which are no secrets. */
+const hasOnlySettings = (section: string): boolean =>
+  section.replace(/(encryption|keyVersion|fileModes): *[a-z\d-]{0,10}| #.*|[\s{,]/g, '') === '';
+
 function findSecrets(content: string): readonly Hidden[] {
   const judged = new Map<string, boolean>();
   const behindKeys = [...content.matchAll(/[A-Za-z][\w-]*/g)].flatMap(({ 0: word, index }) => {
@@ -99,7 +103,7 @@ function findSecrets(content: string): readonly Hidden[] {
     const isPlace = !names && /^password(file|variable)$/i.test(word);
     const value = names || isPlace ? valueAfter(content, index + word.length) : undefined;
     if (value === undefined || (isPlace && PLACE.test(content.slice(value.start, value.end)))) return [];
-    return [value];
+    return word === 'secrets' && hasOnlySettings(content.slice(value.start, value.end)) ? [] : [value];
   });
   const byForm = FORMS.flatMap((form) =>
     [...content.matchAll(form)].map(({ 0: all, 1: before = '', index }) => ({

@@ -2,10 +2,17 @@ import { controlPlanes, type Cluster } from '../../model/cluster.ts';
 import type { Allowance, Firewall } from '../../model/firewall.ts';
 import type { Lock } from '../../model/lock.ts';
 import { parseCidr } from '../../model/network.ts';
+import { settingsOf } from '../../model/settings.ts';
 import { TABLE } from './firewall-state.ts';
 import { apiPort, nodeAddress } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
 import { pluginSettings } from '../base/plugin.ts';
+
+/** The ports with the metrics of etcd, kube-proxy, the controller manager and the scheduler. */
+export const METRICS_PORTS = [2381, 10249, 10257, 10259];
+
+/** The table that limits who reaches {@link METRICS_PORTS}. */
+export const METRICS_TABLE = 'landfall-metrics';
 
 /** A port that nodes use between each other, and its purpose. */
 interface PeerPort {
@@ -86,6 +93,14 @@ function allowanceRules({ port, through, protocol, from }: Allowance, pods: stri
   );
 }
 
+function metricsRules(scene: Scene): readonly string[] {
+  const { listen, from } = settingsOf(scene, 'metrics');
+  if (listen === 'localhost') return [];
+  return sourceMatches(['nodes', 'pods', ...from], scene.cluster.network.pods).map((origin) =>
+    rule(`${origin}tcp dport ${list(METRICS_PORTS)}`, 'metrics'),
+  );
+}
+
 /** Rules for the ports that only a control plane has. */
 function controlPlaneRules({ cluster, node }: Scene, { admins }: Firewall): readonly string[] {
   if (node.role !== 'control-plane') return [];
@@ -121,6 +136,7 @@ function inputRules(scene: Scene, firewall: Firewall): readonly string[] {
       rule(`${origin}tcp dport ${list(sshPorts(scene))}`, 'sshd'),
     ),
     ...firewall.allow.flatMap((one) => allowanceRules(one, pods)),
+    ...metricsRules(scene),
     ...controlPlaneRules(scene, firewall),
     rule(`ip saddr ${pods}`, 'pods'),
     rule('ip saddr @nodes tcp dport 10250', 'kubelet, from nodes'),

@@ -3,7 +3,7 @@ import { addressAt, dnsServiceAddress, firstServiceAddress, parseCidr } from '..
 import { clusterAddress } from '../../model/member.ts';
 import { sh } from '../../shell/sh.ts';
 import { TABLE } from './firewall-state.ts';
-import { pluginPorts } from './firewall-text.ts';
+import { METRICS_TABLE, pluginPorts } from './firewall-text.ts';
 import { check } from '../kinds/check.ts';
 import { apiPort } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
@@ -12,7 +12,13 @@ import { blocked, type Packet } from './rule-verdict.ts';
 import type { Clue, Probe, Step } from '../base/step.ts';
 
 /** Tables of kube-proxy, the network plugins and Landfall. Other steps check them. */
-const CLUSTER_TABLES = ['ip kube-proxy', 'ip calico', `inet ${TABLE}`] as const;
+const CLUSTER_TABLES = [
+  'ip kube-proxy',
+  'ip calico',
+  'inet kube-network-policies',
+  `inet ${TABLE}`,
+  `inet ${METRICS_TABLE}`,
+] as const;
 
 /**
  * The host's rules without {@link CLUSTER_TABLES}, as nft prints them. With thousands of Services, nft takes minutes for `list ruleset`, and seconds

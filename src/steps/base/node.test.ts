@@ -68,7 +68,7 @@ describe('an API server', () => {
         what,
       ).toHaveLength(1);
     expect(calls).toHaveLength(5);
-    expect(STEPS).toHaveLength(26);
+    expect(STEPS).toHaveLength(32);
   });
 
   it.each([
@@ -86,6 +86,7 @@ describe('an API server', () => {
       'serving/insisted',
       'control-plane/api-ends',
       'etcd/settings',
+      'settings/existing-namespaces',
     ];
     const expected = STEPS.filter((s) => !other.includes(s.id));
     const told = records.flatMap((r) =>

@@ -42,5 +42,7 @@ export interface Phase {
   readonly batches?: <T>(cluster: Cluster, waiting: readonly T[]) => readonly (readonly T[])[];
   /** The phase that this one cleans up after. Once a run has begun that phase, this one runs too, whatever fails in between. */
   readonly closes?: PhaseId;
+  /** The phases that do not work without this one. `--only` with one of them selects this one too. */
+  readonly neededBy?: readonly PhaseId[];
   readonly steps: (scene: Scene) => readonly Step[];
 }

@@ -81,6 +81,15 @@ export const ENDPOINT_FILES = {
   haproxyUnit: '/etc/systemd/system/haproxy.service.d/landfall.conf',
 } as const;
 
+/** A folder with the configuration files of the API server, which its container can read. */
+export const API_FOLDER = '/etc/kubernetes/landfall/apiserver';
+
+/** The keys that encrypt Secrets. */
+export const ENCRYPTION_FILE = `${API_FOLDER}/encryption.yaml`;
+
+/** A folder with the audit log. */
+export const AUDIT_FOLDER = '/var/log/kubernetes-audit';
+
 /** The static pod manifest of etcd. kubeadm writes it. */
 export const ETCD_MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
 

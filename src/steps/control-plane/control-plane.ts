@@ -6,6 +6,7 @@ import { endpointServers, isMoving } from '../endpoint/kubeconfigs.ts';
 import { imageSteps } from '../runtime/images.ts';
 import { CONTROL_PLANE_CLUES } from './clues.ts';
 import { KUBELET_CLUES, KUBELET_DOWN } from './init-clues.ts';
+import { knownFlagsSteps } from './known-flags.ts';
 import { initSteps } from './init.ts';
 import { settingsProbe } from '../kubeadm/cluster-records.ts';
 import { controlPlaneErrors, kubeletErrors } from '../base/last-words.ts';
@@ -44,6 +45,11 @@ export function kubeadmConfigSteps(scene: Scene): readonly Step[] {
         after: ['control-plane/kubeadm-config', 'packages/installed'],
         clues: [
           {
+            match: /KubeProxyConfiguration/,
+            means: 'kube-proxy does not know a field in kubeProxy.config, or its value has the wrong type',
+            try: 'correct or remove the field in cluster.yaml',
+          },
+          {
             match:
               /unknown field|strict decoding error|no kind .* is registered|cannot unmarshal|unknown apiVersion|old API spec/i,
             means: 'the file was written for another version of kubeadm',
@@ -55,6 +61,7 @@ export function kubeadmConfigSteps(scene: Scene): readonly Step[] {
       { read: sh`timeout 20 kubeadm config validate --config ${FILES.kubeadm}`, want: 'ok' },
     ),
     ...imageSteps(scene),
+    ...(scene.facts.member === true ? [] : knownFlagsSteps(scene)),
   ];
 }
 

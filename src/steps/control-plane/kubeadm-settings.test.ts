@@ -2,7 +2,17 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { HARBOUR, inRoot, put, read, runPiece, scene, standIn, step } from '../../../test/steps/scene.ts';
+import {
+  HARBOUR,
+  inRoot,
+  olderScene,
+  put,
+  read,
+  runPiece,
+  scene,
+  standIn,
+  step,
+} from '../../../test/steps/scene.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { apiServerFlagSteps, keptSettings, superAdmin } from './kubeadm-settings.ts';
 import { apiServerFlags } from '../kubeadm/config.ts';
@@ -55,14 +65,22 @@ serverTLSBootstrap: true
 `;
 
 describe('the configuration that kubeadm stores in the cluster', () => {
-  const kept = (): Step => step('control-plane/kept-settings');
+  const kept = (): Step => step('control-plane/kept-settings', olderScene());
+
+  it('is not up to date while it has flags that cluster.yaml no longer has', () => {
+    const stale = 'scheduler:\n  extraEnvs:\n  - name: LANDFALL_FLAGS\n    value: 0123abcd,v\n';
+    expect(read(kept(), keeps(KEPT + stale))).toBe('other flags for the control plane');
+  });
 
   it('is up to date when it has all settings, whatever else it contains', () => {
     expect(read(kept(), keeps(KEPT))).toBe(kept().want);
   });
 
   it('is the same whichever control plane is the first: it contains no address of a node', () => {
-    const other = scene({ ...HARBOUR, nodes: HARBOUR.nodes.map((n) => ({ ...n, address: '10.0.0.99' })) });
+    const other = olderScene({
+      ...HARBOUR,
+      nodes: HARBOUR.nodes.map((n) => ({ ...n, address: '10.0.0.99' })),
+    });
     expect(step('control-plane/kept-settings', other).read.text).toBe(kept().read.text);
   });
 

@@ -1,11 +1,17 @@
 import { isFirstControlPlane, workers } from '../../model/cluster.ts';
-import { etcdFlags } from '../../model/etcd.ts';
 import { sh } from '../../shell/sh.ts';
 import { API_CLUES } from '../base/clues.ts';
 import { settingsProbe } from '../kubeadm/cluster-records.ts';
 import { PKI } from '../base/key-files.ts';
 import { check } from '../kinds/check.ts';
 import { apiServerFlags, days, sharedNames, WATCH_GRACE_PERIOD } from '../kubeadm/config.ts';
+import {
+  allEtcdFlags,
+  COMPONENTS,
+  componentFlags,
+  FLAGS_VARIABLE,
+  flagsRecord,
+} from '../kubeadm/components.ts';
 import { apiProbe, type StepGroup } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
 import { FILES } from '../base/places.ts';
@@ -14,11 +20,15 @@ import type { Step } from '../base/step.ts';
 /** On the first control plane: updates the configuration that kubeadm stores in the cluster for joining nodes and upgrades. */
 export function keptSettings(scene: Scene): readonly Step[] {
   const { certificates } = scene.cluster;
+  const records = COMPONENTS.flatMap(({ section }) => {
+    const flags = componentFlags(scene, section);
+    return flags.length === 0 ? [] : [`${section}:${flagsRecord(flags)}`];
+  });
   const wanted = [
     `certificateValidityPeriod: ${days(certificates.validity)}`,
     ...sharedNames(scene.cluster).map((name) => `- ${name}`),
     ...apiServerFlags(scene.cluster).map(({ name }) => `- name: ${name}`),
-    ...etcdFlags(scene.cluster.etcd).flatMap(({ name, value }) => [`- name: ${name}`, `value: ${value}`]),
+    ...allEtcdFlags(scene).flatMap(({ name, value }) => [`- name: ${name}`, `value: ${value}`]),
     ...(certificates.kubelets === 'signed' ? ['serverTLSBootstrap: true'] : []),
   ];
   return [
@@ -31,9 +41,11 @@ export function keptSettings(scene: Scene): readonly Step[] {
       after: ['control-plane/api-ready', 'control-plane/settings', 'endpoint/kept'],
       probes: [settingsProbe(scene)],
       read: sh`
-        probe kubeadm_settings | awk -v wanted=${wanted.join('|')} '
-          { gsub(/^ +|"/, ""); there[$0] = 1 }
+        probe kubeadm_settings | awk -v wanted=${wanted.join('|')} -v records=${records.join('')} -v variable=${FLAGS_VARIABLE} '
+          /^[a-z]/ { section = $1 }
+          { gsub(/^ +|"/, ""); there[$0] = 1; if (last == variable) stored = stored section $2; last = $NF }
           END {
+            if (stored != records) { print "other flags for the control plane"; bad = 1 }
             n = split(wanted, w, "|")
             for (i = 1; i <= n; i++) if (!(w[i] in there)) { print "missing: " w[i]; bad = 1 }
             if (!bad) print "up to date"

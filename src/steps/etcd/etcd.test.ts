@@ -146,6 +146,7 @@ describe('the manifest of etcd', () => {
     expect(changed.split('\n').filter((line) => !MANIFEST.includes(line))).toEqual([
       '    - --election-timeout=1000',
       '    - --heartbeat-interval=100',
+      '    - --listen-metrics-urls=http://0.0.0.0:2381',
       '    - --quota-backend-bytes=8589934592',
     ]);
     expect(changed).not.toContain('--quota-backend-bytes=1\n');

@@ -1,8 +1,9 @@
 import { isFirstControlPlane } from '../../model/cluster.ts';
-import { etcdFlags } from '../../model/etcd.ts';
 import { type Shell, sh } from '../../shell/sh.ts';
 import { DISK_CLUES } from '../base/clues.ts';
 import { upkeepScript, upkeepService, upkeepTimer } from './maintenance-script.ts';
+import { handOverAddress } from '../endpoint/hand-over.ts';
+import { allEtcdFlags, hasEncryptionKeys } from '../kubeadm/components.ts';
 import { identityStep } from './identity.ts';
 import { moveDraft, draftPath } from '../kinds/file.ts';
 import { ownFile } from '../kinds/own-file.ts';
@@ -62,13 +63,12 @@ function waitForHealthyMembers(): Shell {
 }
 
 function settings(scene: Scene, up: StepId): Step {
-  const { cluster } = scene;
-  const flags = etcdFlags(cluster.etcd);
+  const flags = allEtcdFlags(scene);
   const words = flags.map(({ name, value }) => `--${name}=${value}`).join(' ');
   const names = flags.map(({ name }) => name);
   return {
     id: 'etcd/settings',
-    title: "Set etcd's size limit and timeouts",
+    title: "Set etcd's size limit, timeouts and metrics",
     why: 'By default etcd refuses writes when its database has 2 GB, and the cluster becomes read-only. With timeouts that do not suit the network, the members elect new leaders again and again. etcd must restart to change them: one control plane at a time, and only while all members are healthy.',
     see: [
       'https://etcd.io/docs/latest/dev-guide/limit/',
@@ -96,6 +96,7 @@ function settings(scene: Scene, up: StepId): Step {
         rm -f ${draftPath(ETCD_MANIFEST)}
       else
         ${waitForHealthyMembers()}
+        ${handOverAddress(scene)}
         chmod 0600 ${draftPath(ETCD_MANIFEST)}
         ${moveDraft(ETCD_MANIFEST)}
         # kubelet reports the end of the old etcd to its API server before it starts the new one. Without etcd that API server hangs, and would delay this by half a minute.
@@ -114,7 +115,8 @@ function settings(scene: Scene, up: StepId): Step {
 }
 
 /** A timer that maintains etcd. */
-function maintenanceSteps({ cluster, node }: Scene): readonly Step[] {
+function maintenanceSteps(scene: Scene): readonly Step[] {
+  const { cluster, node } = scene;
   const manual = 'man 5 systemd.timer';
   return [
     ownFile(
@@ -124,7 +126,11 @@ function maintenanceSteps({ cluster, node }: Scene): readonly Step[] {
         why: 'Without snapshots, the cluster is lost when the data of etcd are lost. Without defragmentation, the space of deleted objects stays in the database file, which grows until it reaches its size limit.',
         see: ['https://etcd.io/docs/latest/op-guide/maintenance/'],
       },
-      { path: ETCD_FILES.upkeep, content: upkeepScript(node.name, cluster.etcd), mode: '0755' },
+      {
+        path: ETCD_FILES.upkeep,
+        content: upkeepScript(node.name, cluster.etcd, hasEncryptionKeys(scene)),
+        mode: '0755',
+      },
     ),
     ownFile(
       {

@@ -13,11 +13,16 @@ export function container(part: Shell, node: string): Shell {
 }
 
 /** etcdctl in the etcd container of this node. It is started by the container runtime, so it works without an API server. */
-export function localEtcdctl(node: string): Shell {
+export function localEtcdctl(node: string, seconds = 5): Shell {
   const at = '/etc/kubernetes/pki/etcd';
-  return sh`timeout 20 crictl exec "$(
+  return sh`timeout ${seconds + 15} crictl exec "$(
       ${container(sh`etcd`, node)}
-    )" etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${`${at}/ca.crt`} --cert=${`${at}/healthcheck-client.crt`} --key=${`${at}/healthcheck-client.key`} --command-timeout=5s`;
+    )" etcdctl --endpoints=https://127.0.0.1:2379 --cacert=${`${at}/ca.crt`} --cert=${`${at}/healthcheck-client.crt`} --key=${`${at}/healthcheck-client.key`} --command-timeout=${seconds}s`;
+}
+
+/** Patterns for the copies of a program in the images on this host. */
+export function inImages(program: string): Shell {
+  return sh`/var/lib/containers/storage/overlay/*/diff/usr/local/bin/${program} /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots/*/fs/usr/local/bin/${program}`;
 }
 
 /**
@@ -27,8 +32,7 @@ export function localEtcdctl(node: string): Shell {
 export const findEtcdutl = sh`
   minor=$(sed -n 's#^ *image: .*/etcd:v\{0,1\}\([0-9]*\.[0-9]*\)\..*#\1#p' ${[`${MANIFEST_FOLDER}/etcd.yaml`, `${RECOVERY.manifests}/etcd.yaml`]} 2>/dev/null | head -n 1)
   etcdutl=
-  for path in /var/lib/containers/storage/overlay/*/diff/usr/local/bin/etcdutl \
-    /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots/*/fs/usr/local/bin/etcdutl /usr/local/bin/etcdutl; do
+  for path in ${inImages('etcdutl')} /usr/local/bin/etcdutl; do
     if [ -n "$minor" ] && [ -x "$path" ]; then
       case $("$path" version 2>/dev/null) in
         *" $minor".*) etcdutl=$path; break ;;

@@ -1,13 +1,13 @@
 import type { EtcdSettings } from '../../model/etcd.ts';
-import { ETCD_FILES } from '../base/places.ts';
+import { ENCRYPTION_FILE, ETCD_FILES } from '../base/places.ts';
 
 const AT = '/etc/kubernetes/pki/etcd';
 
 /** The script that takes and deletes snapshots of etcd, and defragments it. @param name the name of the node. */
-export function upkeepScript(name: string, { snapshots, defragment }: EtcdSettings): string {
+export function upkeepScript(name: string, { snapshots, defragment }: EtcdSettings, hasKeys = false): string {
   return [
     HEAD(name),
-    snapshots.every === 'never' ? '' : snapshot(snapshots),
+    snapshots.every === 'never' ? '' : snapshot(snapshots) + (hasKeys ? KEYS : ''),
     defragment === 'never' ? '' : DEFRAGMENT,
   ].join('');
 }
@@ -52,6 +52,13 @@ find "$at" -maxdepth 1 -name '[0-9]*.db' -printf '%f\\n' | sort -r | awk -v keep
   NR <= keep { seen[day] = 1; next }
   !(day in seen) && others < days { seen[day] = 1; others++; next }
   { print }' | while read -r old; do rm -f "$at/$old"; done
+`;
+
+const KEYS = `
+# The Secrets in a snapshot cannot be read without these keys.
+cp ${ENCRYPTION_FILE} "$at/$name.keys"
+sync "$at/$name.keys"
+for keys in "$at"/*.db.keys; do [ -e "\${keys%.keys}" ] || rm -f "$keys"; done
 `;
 
 const DEFRAGMENT = `

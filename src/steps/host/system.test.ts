@@ -303,7 +303,7 @@ describe('a reboot', () => {
     const make = () => runPiece(of('system/rebooted', { reboot: 'when-needed' }), 'make', join(root, 'bin'));
     // A second call while the host is still shutting down: the boot ID is the same.
     for (let i = 0; i < 2; i++) expect(make().stdout).toContain('rebooting: asked for by a package');
-    expect(readFileSync(called, 'utf8')).toBe('reboot\nreboot\n');
+    expect(readFileSync(called, 'utf8')).toBe('stop kubelet\nreboot\n'.repeat(2));
     put('proc/sys/kernel/random/boot_id', 'second\n');
     const again = make();
     expect([again.status, again.stdout]).toEqual([

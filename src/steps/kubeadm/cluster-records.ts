@@ -17,6 +17,12 @@ export const APPLIED_CONFIG_MAP = 'landfall-applied';
  */
 export const PROXY_ANNOTATION = 'landfall/kubeconfig-written';
 
+/** The ConfigMap that records with which key all Secrets were written. A snapshot of etcd restores it together with them. */
+export const ENCRYPTION_CONFIG_MAP = 'landfall-encryption';
+
+/** The PodDisruptionBudget of CoreDNS. */
+export const DNS_BUDGET = 'landfall-coredns';
+
 /** The objects that kubeadm creates in the cluster. It creates the last one last. */
 const OBJECTS = [
   'ConfigMap/kubeadm-config',
@@ -49,19 +55,28 @@ const fieldOf = (name: string, path: string): string => `{.items[?(@.metadata.na
 const MARK = `.metadata.annotations.${PROXY_ANNOTATION}`;
 const PROXIED = `${fieldOf('kube-proxy', '.data.kubeconfig\\.conf')}{"\\n"}written|${fieldOf('kube-proxy', MARK)}|${fieldOf('kube-proxy', `.spec.template${MARK}`)}`;
 
+const OWN_OBJECTS = [`ConfigMap/${ENCRYPTION_CONFIG_MAP}`, `PodDisruptionBudget/${DNS_BUDGET}`];
+const CONFIGURED = [
+  `key|${fieldOf(ENCRYPTION_CONFIG_MAP, '.data.key')}`,
+  `dns|${fieldOf('coredns', '.spec.replicas')}|${fieldOf('coredns', '.spec.template.spec.topologySpreadConstraints[*].topologyKey')}|${fieldOf(DNS_BUDGET, '.spec.maxUnavailable')}`,
+  fieldOf('kube-proxy', '.data.config\\.conf'),
+].join('{"\\n"}');
+
 /**
  * Everything in one answer: the existing objects, `Kind/name` a line, and `answered`; the settings of kubeadm, then those of the kubelets;
- * `proxied` and what {@link proxyKubeconfigProbe} prints; `recorded` and who applied what, a line each; `spec` and the text that was applied last.
+ * `proxied` and what {@link proxyKubeconfigProbe} prints; `configured` and what {@link configuredProbe} prints;
+ * `recorded` and who applied what, a line each; `spec` and the text that was applied last.
  */
 function storedProbe(scene: Scene): Probe {
   const path = [
     `${NAMES}answered{"\\n"}`,
     `${fieldOf('kubeadm-config', '.data.ClusterConfiguration')}{"\\n"}${fieldOf('kubelet-config', '.data.kubelet')}{"\\n"}proxied{"\\n"}`,
-    `${PROXIED}{"\\n"}recorded{"\\n"}`,
+    `${PROXIED}{"\\n"}configured{"\\n"}`,
+    `${CONFIGURED}{"\\n"}recorded{"\\n"}`,
     `${fieldOf(APPLIED_CONFIG_MAP, '.data.history')}{"\\n"}spec{"\\n"}`,
     fieldOf(APPLIED_CONFIG_MAP, SPEC),
   ].join('');
-  const names = [...wantedObjects(scene), `ConfigMap/${APPLIED_CONFIG_MAP}`];
+  const names = [...wantedObjects(scene), ...OWN_OBJECTS, `ConfigMap/${APPLIED_CONFIG_MAP}`];
   return apiQuery(scene, 'kept_in_cluster', sh`${getObjects(scene, names)} -o jsonpath=${path}`);
 }
 
@@ -92,7 +107,16 @@ export function proxyKubeconfigProbe(scene: Scene): Probe {
   const ask = sh`${kubectl(scene)} -n kube-system get configmap/kube-proxy daemonset/kube-proxy`;
   return {
     ...apiQuery(scene, 'kube_proxy', sh`${ask} -o jsonpath=${PROXIED}`),
-    partOf: { probe: storedProbe(scene), filter: sh`sed -e '1,/^proxied$/d' -e '/^recorded$/,$d'` },
+    partOf: { probe: storedProbe(scene), filter: sh`sed -e '1,/^proxied$/d' -e '/^configured$/,$d'` },
+  };
+}
+
+/** `key|NAME OF THE KEY FOR SECRETS`, then `dns|REPLICAS|SPREAD BY|BUDGET`, then the configuration of kube-proxy. Empty without an answer. */
+export function configuredProbe(scene: Scene): Probe {
+  const names = [...OWN_OBJECTS, 'Deployment/coredns', 'ConfigMap/kube-proxy'];
+  return {
+    ...apiQuery(scene, 'configured', sh`${getObjects(scene, names)} -o jsonpath=${CONFIGURED}`),
+    partOf: { probe: storedProbe(scene), filter: sh`sed -e '1,/^configured$/d' -e '/^recorded$/,$d'` },
   };
 }
 

@@ -1,4 +1,5 @@
-import { etcdFlags } from '../../model/etcd.ts';
+import { mergeFields } from '../../model/merge.ts';
+import { settingsOf } from '../../model/settings.ts';
 import { type Cluster, endpointOf } from '../../model/cluster.ts';
 import { isIPv4 } from '../../model/network.ts';
 import { yamlStream } from '../../model/yaml-text.ts';
@@ -9,6 +10,10 @@ import { FILES } from '../base/places.ts';
 import type { Step } from '../base/step.ts';
 import { file } from '../kinds/file.ts';
 import { criSocket } from '../runtime/runtimes.ts';
+import { allEtcdFlags, componentConfig } from './components.ts';
+
+/** A line in the configuration of a cluster that was created with `defaults: 2`, in case landfall.lock gets lost. */
+export const DEFAULTS_MARK = '# defaults: 2';
 
 /** A DNS name that a certificate can contain. */
 const DNS_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$/;
@@ -89,9 +94,11 @@ export function kubeadmConfig(scene: Scene): string {
       caCertificateValidityPeriod: days(certificates.authorityValidity),
       apiServer: {
         certSANs: certificateNames(scene),
-        extraArgs: apiServerFlags(cluster),
+        ...componentConfig(scene, 'apiServer', apiServerFlags(cluster)),
       },
-      etcd: { local: { dataDir: '/var/lib/etcd', extraArgs: etcdFlags(cluster.etcd) } },
+      controllerManager: componentConfig(scene, 'controllerManager'),
+      scheduler: componentConfig(scene, 'scheduler'),
+      etcd: { local: { dataDir: '/var/lib/etcd', extraArgs: allEtcdFlags(scene) } },
       ...(replaced ? { proxy: { disabled: true } } : {}),
     },
     {
@@ -105,16 +112,22 @@ export function kubeadmConfig(scene: Scene): string {
     ...(replaced
       ? []
       : [
-          {
-            apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
-            kind: 'KubeProxyConfiguration',
-            mode: 'nftables',
-            conntrack: { maxPerCore: 32768, min: 131072 },
-          },
+          mergeFields(
+            {
+              apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
+              kind: 'KubeProxyConfiguration',
+              mode: 'nftables',
+              conntrack: { maxPerCore: 32768, min: 131072 },
+              ...(settingsOf(scene, 'metrics').listen === 'cluster' && {
+                metricsBindAddress: '0.0.0.0:10249',
+              }),
+            },
+            settingsOf(scene, 'kubeProxy').config,
+          ),
         ]),
   ];
   const head = `# Written by Landfall: what kubeadm is told about ${cluster.name}.\n`;
-  return head + yamlStream(documents);
+  return head + (lock.defaults === 2 ? `${DEFAULTS_MARK}\n` : '') + yamlStream(documents);
 }
 
 /** The kubeadm configuration on any control plane: a joined one needs it for its certificates and images. */

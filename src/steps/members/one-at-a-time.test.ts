@@ -66,11 +66,11 @@ describe('a step that interrupts a control plane', () => {
   const INTERRUPTS =
     /systemctl (-q )?(restart|stop|reboot|reload-or-restart|disable --now) |networkctl reload|crictl .*(stop|stopp|rmp?) |nft -f|ip link delete/;
   /**
-   * sshd, the clock, the journal, timers, and files that only contain such a command: other control planes do not need them. Rules that
+   * sshd, the clock, the journal, timers, metrics, and files that only contain such a command: other control planes do not need them. Rules that
    * are only removed disconnect nothing, and systemd-networkd is not restarted on a node of the cluster.
    */
   const HARMLESS =
-    /^(login\/|journal\/|time\/|swap\/units|prepare\/old-rules|devices\/networkd|firewall\/(unit|settled)|etcd\/upkeep-timer|(control-plane|join)\/(approver|renewal))/;
+    /^(login\/|journal\/|time\/|settings\/metrics-guard|swap\/units|prepare\/old-rules|devices\/networkd|firewall\/(unit|settled)|etcd\/upkeep-timer|(control-plane|join)\/(approver|renewal))/;
 
   it('is recognized, whatever cluster.yaml says: every step that restarts, stops or reloads something waits', () => {
     const steps = PHASES.filter(({ stage }) => stage === 'nodes').flatMap((phase) => phase.steps(at('cp-1')));

@@ -124,21 +124,7 @@ export function calicoSteps(scene: Scene, release: PluginSettings): readonly Ste
       },
       { url: operator, sha256: files[operator] ?? '', path: OPERATOR },
     ),
-    ...crds.map(() =>
-      manifest(
-        {
-          id: 'network/calico-crds',
-          title: 'Install the CRDs of Calico',
-          why: 'The API server rejects objects of types that it does not know. These definitions need server-side apply: they are too long for the annotation that kubectl apply otherwise adds.',
-          see: ['https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/'],
-          after: ['network/calico-crds-file', 'control-plane/api-ready'],
-          long: true,
-          clues: API_CLUES,
-        },
-        api,
-        { file: CRDS },
-      ),
-    ),
+    ...crds.map(() => definitions(scene)),
     manifest(
       {
         id: 'network/calico-operator',
@@ -157,6 +143,31 @@ export function calicoSteps(scene: Scene, release: PluginSettings): readonly Ste
     ),
     installation(scene, release, objects),
   ];
+}
+
+/** The operator replaces these objects with its own copies, which can differ. So Landfall only checks that they exist. */
+function definitions(scene: Scene): Step {
+  const ask = kubectl(scene);
+  const step = manifest(
+    {
+      id: 'network/calico-crds',
+      title: 'Install the CRDs of Calico',
+      why: 'The API server rejects objects of types that it does not know. These definitions need server-side apply: they are too long for the annotation that kubectl apply otherwise adds.',
+      see: ['https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/'],
+      after: ['network/calico-crds-file', 'control-plane/api-ready'],
+      long: true,
+      clues: API_CLUES,
+    },
+    { ask, ready: apiProbe(scene) },
+    { file: CRDS },
+  );
+  return {
+    ...step,
+    read: sh`
+      if [ "$(probe api)" = ok ] && ${ask} get -f ${CRDS} -o name >/dev/null; then echo installed
+      else echo 'missing, or the API server does not answer'; fi`,
+    want: 'installed',
+  };
 }
 
 function installation(scene: Scene, release: PluginSettings, objects: readonly KubernetesObject[]): Step {

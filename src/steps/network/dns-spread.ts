@@ -26,7 +26,7 @@ export function dnsSpread(scene: Scene): Step {
       apiQuery(
         scene,
         'dns_places',
-        sh`${kube} get nodes -o jsonpath=${nodes} && ${ask} get pods -l k8s-app=kube-dns -o jsonpath=${pods} && echo answered`,
+        sh`${kube} get nodes -o jsonpath=${nodes} && ${ask} get pods -l k8s-app=kube-dns --field-selector 'status.phase!=Succeeded,status.phase!=Failed' -o jsonpath=${pods} && echo answered`,
       ),
     ],
     read: sh`

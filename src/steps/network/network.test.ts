@@ -191,7 +191,7 @@ describe('the files of Calico', () => {
     });
   };
   it('are from the release that supports the Kubernetes minor version', () => {
-    expect(fetched('1.36')).toEqual([
+    expect(fetched('1.35')).toEqual([
       [
         'v3.32.1/manifests/v1_crd_projectcalico_org.yaml',
         '192f8b2d934ef24b62e86b7e1a6e1762d1c8af26a916f78057bc13fa5ed60f71',

@@ -28,6 +28,7 @@ import {
 } from '../base/plugin.ts';
 import { pluginClues } from './clues.ts';
 import { onePluginStep } from './installed-plugin.ts';
+import { enforcesPolicies, POLICY_OBJECTS, policySteps } from './policies.ts';
 import { podRoutes } from './pod-routes.ts';
 import { rolledOut } from './rollout.ts';
 import { serviceRules } from './service-rules.ts';
@@ -128,7 +129,7 @@ function healthSteps(scene: Scene, { plugin }: PluginSettings): readonly Step[] 
   });
   switch (plugin) {
     case 'flannel':
-      return [runs];
+      return [runs, ...policySteps(scene, cluesOf(scene))];
     case 'calico':
       return [runs, calicoHealth(scene, cluesOf(scene))];
     case 'cilium':
@@ -148,7 +149,7 @@ function flannel(scene: Scene, release: PluginSettings): Step {
       clues: API_CLUES,
     },
     { ask: kubectl(scene), ready: apiProbe(scene) },
-    flannelObjects(scene, release),
+    [...flannelObjects(scene, release), ...(enforcesPolicies(scene) ? POLICY_OBJECTS : [])],
   );
 }
 

@@ -8,6 +8,7 @@ import {
   put as putInto,
   read,
   runPiece,
+  olderScene,
   scene,
   standIn,
   step,
@@ -184,8 +185,8 @@ describe('the address of a node', () => {
 });
 
 describe('the kubeadm configuration', () => {
-  it('matches the recorded file for a single node', async () => {
-    await expect(kubeadmConfig(scene())).toMatchFileSnapshot('../../../test/steps/kubeadm.yaml');
+  it('matches the recorded file for an older cluster of one node', async () => {
+    await expect(kubeadmConfig(olderScene())).toMatchFileSnapshot('../../../test/steps/kubeadm.yaml');
   });
 
   it('keeps the taint without workloads, and does not use the port of the load balancer on the node', () => {

@@ -19,11 +19,14 @@ import {
   RECOVERY,
   SSH_NOTE,
   UPGRADE_NOTE,
+  UPSTREAM,
 } from '../base/places.ts';
 import { flatIndex, type RepositoryIndex } from '../base/repository.ts';
 import { CONTAINER_RUNTIMES } from '../runtime/runtimes.ts';
 import { DEFAULT_FAMILY, osFamilyOf } from '../os/families.ts';
 import type { OsFamily } from '../os/os-family.ts';
+import { DEFAULTS_MARK } from '../kubeadm/config.ts';
+import { keyNames } from '../settings/key-file.ts';
 import { listening } from '../access/sshd.ts';
 
 /** What else the host is asked for, besides its facts. */
@@ -86,6 +89,10 @@ const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
     ),
   ),
   signing_keys: DEFAULT_FAMILY.signingKeys.run,
+  settings: sh`
+    if grep -qxF ${DEFAULTS_MARK} ${FILES.kubeadm}; then echo 'defaults 2'; fi
+    ${keyNames} | sed 's/^/key /'`,
+  plugin_files: sh`sha256sum ${UPSTREAM}/*.yaml`,
   keepalived: sh`if [ -e ${ENDPOINT_FILES.keepalived} ]; then echo yes; fi`,
   firewall: sh`for path in ${OPTIONAL_FILES.firewall} ${`${FIREWALL_STATE}/armed`}; do if [ -e "$path" ]; then echo yes; break; fi; done`,
   ssh: sh`
@@ -301,9 +308,19 @@ export function parseFacts(output: string): Facts {
     ...(text('recovered') === '' ? {} : { recovered: text('recovered') }),
     ...kubernetesVersions(text('versions'), runtimes(text('runtimes')).runtimes),
     ...runtimes(text('runtimes')),
+    ...(text('plugin_files') === '' ? {} : { pluginFiles: pairs(text('plugin_files')).map(([sum]) => sum) }),
+    ...settings(text('settings')),
     ...(text('keepalived') === 'yes' ? { keepalived: true as const } : {}),
     ...(text('firewall') === 'yes' ? { firewall: true as const } : {}),
     ...availability(facts, osFamilyOf({ os: os('ID') })),
+  };
+}
+
+function settings(text: string): Pick<Facts, 'defaults' | 'encryptionKeys'> {
+  const encryptionKeys = pairs(text).flatMap(([word, name]) => (word === 'key' ? [name] : []));
+  return {
+    ...(text.startsWith('defaults 2') && { defaults: 2 }),
+    ...(encryptionKeys.length > 0 && { encryptionKeys }),
   };
 }
 

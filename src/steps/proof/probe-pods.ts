@@ -5,6 +5,13 @@ import type { Clue, Probe } from '../base/step.ts';
 /** The namespace of the cluster test. Deleting it removes everything that the test has created. */
 export const PROOF_NAMESPACE = 'landfall-proof';
 
+/** The test pods run as root, which `admission.podSecurity: restricted` would refuse. */
+export const TEST_NAMESPACE: KubernetesObject = {
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name: PROOF_NAMESPACE, labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } },
+};
+
 /** The late value that passes the NodePort from the cluster to this machine. */
 export const NODE_PORT = 'proof-node-port';
 
@@ -70,7 +77,7 @@ const CLIENT_PORT = 8080;
 /** A web server with a NodePort Service, and a client pod with a Service that leads back to it. */
 export function testObjects(): readonly KubernetesObject[] {
   return [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: PROOF_NAMESPACE } },
+    TEST_NAMESPACE,
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: ACCOUNT, namespace: PROOF_NAMESPACE } },
     pod('web', {
       image: WEB_IMAGE,
@@ -197,12 +204,12 @@ export function page(host: Shell, port: Shell): Shell {
 export const WELCOME = '200 OK, Welcome to nginx!';
 
 /** Runs `agnhost connect` in the client pod and sets `$said` to its output, which is empty on success. */
-export function connect(kube: Shell, target: Shell): Shell {
-  return sh`said=$(${kube} -n ${PROOF_NAMESPACE} exec client -- /agnhost connect ${target} --timeout=4s 2>&1)`;
+export function connect(kube: Shell, target: Shell, seconds = 4): Shell {
+  return sh`said=$(${kube} -n ${PROOF_NAMESPACE} exec client -- /agnhost connect ${target} --timeout=${seconds}s 2>&1)`;
 }
 
 /** Prints whether the client pod can connect to a target. */
-export function connected(kube: Shell, target: Shell): Shell {
+export function connected(kube: Shell, target: Shell, seconds = 4): Shell {
   return sh`
-    ${connect(kube, target)} && echo answers || { echo no answer; printf '%s\n' "$said" | tail -n 3; }`;
+    ${connect(kube, target, seconds)} && echo answers || { echo no answer; printf '%s\n' "$said" | tail -n 3; }`;
 }

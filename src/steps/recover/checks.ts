@@ -2,11 +2,17 @@ import { sh } from '../../shell/sh.ts';
 import { findEtcdutl } from '../etcd/local.ts';
 import { check } from '../kinds/check.ts';
 import { DATA, RECOVERY_DOCS, stamp } from '../etcd/restore.ts';
+import { ENCRYPTION_FILE } from '../base/places.ts';
+import { keyNames } from '../settings/key-file.ts';
 import type { Step } from '../base/step.ts';
 
 /** The checks before any change. @param snapshot a file on the host, used instead of the data of its etcd. */
 export function recoverChecks(snapshot: string | undefined): readonly Step[] {
-  return [toolCheck(), ...(snapshot === undefined ? [] : [snapshotCheck(snapshot)]), spaceCheck(snapshot)];
+  return [
+    toolCheck(),
+    ...(snapshot === undefined ? [] : [snapshotCheck(snapshot), keysCheck(snapshot)]),
+    spaceCheck(snapshot),
+  ];
 }
 
 function toolCheck(): Step {
@@ -65,6 +71,30 @@ function snapshotCheck(snapshot: string): Step {
         elif ! timeout 120 "\${etcdutl:-etcdutl}" snapshot status ${snapshot} >/dev/null 2>&1; then echo 'not complete: etcdutl cannot read it'
         else echo complete; fi`,
       want: 'complete',
+    },
+  );
+}
+
+function keysCheck(snapshot: string): Step {
+  return check(
+    {
+      id: 'recover/keys',
+      title: "Check the keys for the snapshot's Secrets",
+      why: 'Each encrypted Secret names its key. If this host lacks one, the restored API server cannot list Secrets and never becomes ready.',
+      see: [RECOVERY_DOCS],
+      clues: [
+        {
+          match: /^missing: (?<NAME>\S+)/,
+          means: 'Secrets in the snapshot are encrypted with the key NAME, which this host does not have',
+          try: `copy the file that was saved beside the snapshot, whose name ends with .keys, to ${ENCRYPTION_FILE}`,
+        },
+      ],
+    },
+    {
+      read: sh`
+        grep -saoE 'k8s:enc:secretbox:v1:v[0-9]+-[0-9a-f]{8}:' ${snapshot} | cut -d : -f 5 | sort -u |
+          grep -vxF "$(${keyNames})" | sed 's/^/missing: /' | grep . || echo 'none is missing'`,
+      want: 'none is missing',
     },
   );
 }

@@ -3,6 +3,7 @@ import { parseVersion } from '../../model/version.ts';
 import { heredoc, sh } from '../../shell/sh.ts';
 import { DISK_CLUES, IMAGE_CLUES } from '../base/clues.ts';
 import { apiProbe } from '../base/node.ts';
+import { hasEncryptionKeys } from '../kubeadm/components.ts';
 import type { Scene } from '../base/phase.ts';
 import { ETCD_FILES, ETCD_MANIFEST, STATE_FOLDER } from '../base/places.ts';
 import type { Step } from '../base/step.ts';
@@ -20,13 +21,18 @@ const SAVED = `${STATE_FOLDER}/upgrade-snapshot`;
 export const snapshotBefore = (version: string): string => `${ETCD_FILES.snapshots}/before-${version}.db`;
 
 /** On the first control plane: a snapshot from which etcd was restored for a test. */
-export function snapshotStep({ cluster, node, lock }: Scene): Step {
+export function snapshotStep(scene: Scene): Step {
+  const { cluster, node, lock } = scene;
   const { snapshots } = cluster.etcd;
-  const script = upkeepScript(node.name, {
-    ...cluster.etcd,
-    snapshots: { ...snapshots, every: 'daily' },
-    defragment: 'never',
-  });
+  const script = upkeepScript(
+    node.name,
+    {
+      ...cluster.etcd,
+      snapshots: { ...snapshots, every: 'daily' },
+      defragment: 'never',
+    },
+    hasEncryptionKeys(scene),
+  );
   const kept = snapshotBefore(lock.kubernetes);
   const trial = '/var/lib/etcd/landfall-trial';
   return {
@@ -49,6 +55,7 @@ export function snapshotStep({ cluster, node, lock }: Scene): Step {
       # Under this name, the snapshot stays until the next upgrade.
       rm -f ${ETCD_FILES.snapshots}/before-*.db
       ln "$snapshot" ${kept} 2>/dev/null || cp -p "$snapshot" ${kept}
+      if [ -e "$snapshot.keys" ]; then cp -p "$snapshot.keys" ${kept}.keys; fi
       echo ${kept} can be restored
       ${writeOutput(sh`echo ${lock.kubernetes}`, SAVED)}`,
     clues: DISK_CLUES,

@@ -9,14 +9,14 @@ import type { Step } from '../base/step.ts';
 import { MANIFEST_FOLDER } from '../etcd/local.ts';
 import type { KubernetesObject } from '../kinds/manifest.ts';
 import { testedNote } from '../kinds/node-ready.ts';
-import { PROOF_NAMESPACE, SERVICES } from '../proof/probe-pods.ts';
+import { PROOF_NAMESPACE, SERVICES, TEST_NAMESPACE } from '../proof/probe-pods.ts';
 
 const NAME = 'upgraded-node';
 const PORT = 1053;
 
 /** A Service that leads only to a pod on the same node. */
 const OBJECTS: readonly KubernetesObject[] = [
-  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: PROOF_NAMESPACE } },
+  TEST_NAMESPACE,
   {
     apiVersion: 'v1',
     kind: 'Service',

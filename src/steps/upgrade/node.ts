@@ -21,6 +21,7 @@ import { packagedUnits } from '../runtime/kubelet-unit.ts';
 import { runtimeSteps } from '../runtime/runtime.ts';
 import { runtimeFor } from '../runtime/runtimes.ts';
 import { osFamilyOf } from '../os/families.ts';
+import { dnsPatches } from '../settings/coredns.ts';
 import { savedStep } from './saved.ts';
 import { stopNode, STOPPED } from './stop.ts';
 import { answersStep } from './node-proof.ts';
@@ -201,11 +202,11 @@ function manifests(scene: Scene): Step {
 function configured(scene: Scene): Step {
   const version = scene.lock.kubernetes;
   const isControlPlane = scene.node.role === 'control-plane';
-  const skipped = '--skip-phases=preflight,control-plane';
-  const node = sh`kubeadm upgrade node ${skipped}`;
+  const flags = sh`--skip-phases=preflight,control-plane --patches "$patches"`;
+  const node = sh`kubeadm upgrade node ${flags}`;
   const cluster = sh`
     if probe kubeadm_settings | grep -qxF ${`kubernetesVersion: v${version}`}; then ${node}
-    else kubeadm upgrade apply ${`v${version}`} --yes ${skipped}; fi`;
+    else kubeadm upgrade apply ${`v${version}`} --yes ${flags}; fi`;
   return {
     id: 'upgrade/node',
     title: 'Update the configuration of the node',
@@ -217,6 +218,7 @@ function configured(scene: Scene): Step {
     want: version,
     ...API_RETRY,
     make: sh`
+      ${dnsPatches(scene)}
       ${isControlPlane ? cluster : node}
       sync -f /var/lib/kubelet
       ${writeOutput(sh`echo ${version}`, UPDATED)}`,

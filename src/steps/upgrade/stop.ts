@@ -1,6 +1,7 @@
 import { lines, type Shell, sh } from '../../shell/sh.ts';
 import type { Scene } from '../base/phase.ts';
 import { STATE_FOLDER, UPGRADE_NOTE } from '../base/places.ts';
+import { leaveAddress } from '../endpoint/hand-over.ts';
 import { virtualOf } from '../endpoint/virtual-address.ts';
 import { writeOutput } from '../kinds/file.ts';
 import { testedNote } from '../kinds/node-ready.ts';
@@ -11,17 +12,6 @@ export const STOPPED = `${STATE_FOLDER}/upgrade-stopped`;
 
 const crictlOf = (scene: Scene): Shell =>
   sh`timeout 60 crictl --runtime-endpoint ${`unix://${runtimeFor(scene).socket}`} --timeout 60s`;
-
-/**
- * Without keepalived, another control plane takes the virtual address at once. The host keeps it on its loopback device for some seconds, so
- * that the API server can still close its connections. Otherwise clients such as kube-proxy would wait half a minute on a dead watch.
- * keepalived announces the new holder again after five seconds.
- */
-function leaveAddress(address: string): Shell {
-  return sh`
-    if [ -n "$(ip -o addr show to ${address}/32)" ]; then ip addr replace ${address}/32 dev lo scope host valid_lft 3 preferred_lft 0; fi
-    systemctl stop keepalived`;
-}
 
 /** Stops kubelet, the API server and etcd. Clients first get another control plane. */
 export function stopServing(scene: Scene): Shell {

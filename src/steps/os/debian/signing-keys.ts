@@ -108,7 +108,7 @@ function upstreamKey(key: RepositoryKey): Probe {
   return {
     name,
     run: sh`
-      last=0 said= file="$tmp/"${name}.new
+      last=0 said='' file="$tmp/"${name}.new
       mkdir -p "$tmp/"${name}
       for url in ${key.addresses}; do
         if ! ${download(sh`"$url"`, sh`"$file"`)} >"$file.log" 2>&1; then cat "$file.log" >&2

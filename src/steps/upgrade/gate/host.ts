@@ -96,7 +96,7 @@ export function ownFlags(): Step {
         {
           match: /^(?<FILE>\S+) has --\S+, which the upgrade would drop$/,
           means: 'FILE was changed by hand',
-          try: 'if the cluster works without these flags, remove them, or add own-flags to upgrade.ignore in cluster.yaml',
+          try: 'add the flags to apiServer.args, controllerManager.args or scheduler.args in cluster.yaml, and apply that before the upgrade; if the cluster works without them, add own-flags to upgrade.ignore',
         },
       ],
     },

@@ -57,7 +57,7 @@ export const IDENTITY: Subject = {
       id: 'C09',
       what: 'A join token is valid for a day, and the encrypted control plane keys for two hours',
       consequence: 'A join on the next day fails, so people create tokens that never expire.',
-      answer: done`${step('join/ticket')} creates a token for each join that is valid for 15 minutes, and ${step('join/no-tokens')} revokes it. There is no setting: the hosts that join are those in ${field('nodes')}.`,
+      answer: done`${step('join/ticket')} creates a token for each join that is valid for 30 minutes, and ${step('join/no-tokens')} revokes it. There is no setting: the hosts that join are those in ${field('nodes')}.`,
     },
     {
       id: 'C10',

@@ -1,4 +1,4 @@
-import type { StepId } from '../../src/steps/base/step.ts';
+import type { StepId } from '../base/step.ts';
 
 /** A part of Landfall that an answer points to. A test checks that it exists. */
 export type Pointer =

@@ -22,7 +22,7 @@ export const ETCD: Subject = {
       what: 'Nothing makes snapshots of etcd',
       consequence:
         'After you lose most control planes, or delete a namespace by mistake, there is no backup to restore.',
-      answer: done`${step('etcd/snapshot')} makes a snapshot every day and verifies its checksum. ${field('etcd.snapshots.every')}, ${field('etcd.snapshots.keep')} and ${field('etcd.snapshots.days')} control how many are kept. They are on the disks of the control planes, readable only by root: copy them to another place yourself.`,
+      answer: done`${step('etcd/snapshot')} makes a snapshot every hour and verifies its checksum. ${field('etcd.snapshots.every')}, ${field('etcd.snapshots.keep')} and ${field('etcd.snapshots.days')} control how many are kept. They are on the disks of the control planes, readable only by root: copy them to another place yourself.`,
     },
     {
       id: 'C32',

@@ -72,7 +72,11 @@ it.each(SUPPORTED_MINORS.slice(1))(
     expect(removalsUpTo(minor).at(-1)?.minor).toBe(minor);
     for (const plugin of Object.keys(PLUGINS) as (keyof typeof PLUGINS)[]) {
       const release = releaseFor(plugin, minor);
-      expect(release === undefined || supportsMinor(release, minor - 1), plugin).toBe(true);
+      // A cluster keeps its release as long as that supports the new minor.
+      const isKept = PLUGINS[plugin].releases.every(
+        (one) => !supportsMinor(one, minor - 1) || supportsMinor(one, minor),
+      );
+      expect(isKept || release === undefined || supportsMinor(release, minor - 1), plugin).toBe(true);
     }
   },
 );

@@ -40,6 +40,7 @@ const MEANT: Readonly<Partial<Record<StepId, string>>> = {
   'system/rebooted': 'a host that needs no reboot prints no reason',
   'preflight/apt-sources':
     'it runs only while packages are missing, and another check reports that apt does not answer',
+  'settings/existing-namespaces': 'it asks only where an API server runs without Pod Security',
   'runtime/whole-images': 'if kubeadm lists no images, the step that pulls them fails',
 };
 const asking = [...new Map([...listed, ...others].map((step) => [step.id, step])).values()].filter(

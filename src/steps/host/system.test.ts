@@ -310,7 +310,7 @@ describe('a reboot', () => {
       1,
       'rebooted a moment ago, but a reboot is still needed: asked for by a package\n',
     ]);
-    expect(readFileSync(called, 'utf8')).toBe('reboot\nreboot\n');
+    expect(readFileSync(called, 'utf8')).toBe('stop kubelet\nreboot\n'.repeat(2));
     // The next apply may reboot again. So may a run with another reason, and a run half an hour later.
     expect(make().stdout).toContain('rebooting');
     put('proc/sys/kernel/random/boot_id', 'third\n');

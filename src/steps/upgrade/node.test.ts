@@ -70,7 +70,7 @@ describe('the upgrade of a node', () => {
   });
 
   it('comes after the upgrade of Calico, which keeps its kind of CRDs', () => {
-    const old = scene(harbourWith({ plugin: 'calico' }), OLD);
+    const old = scene({ ...harbourWith({ plugin: 'calico' }), kubernetes: '1.35' }, OLD);
     const hosts = { 'cp-0': old.facts };
     const next = { ...old.cluster, kubernetes: '1.37' };
     const network = resolveNetwork(next, hosts, old.lock.network);

@@ -1119,19 +1119,17 @@ give encryption-keys "$(grep -s '^      - ' /etc/kubernetes/landfall/apiserver/e
 read_1() {
 if ! nft list chain inet landfall-metrics input 2>/dev/null | grep -q drop; then echo open
 elif ! [ -e /etc/systemd/system/multi-user.target.wants/landfall-metrics.service ]; then echo 'open after a reboot'
-elif cmp -s - /etc/kubernetes/landfall/metrics.nft <<'END'
-table inet landfall-metrics
+elif printf '%s\n' 10.0.0.11 10.0.0.12 10.0.0.13 10.0.0.21 | grep -qvxF "$(grep '# nodes$' /etc/kubernetes/landfall/metrics.nft | tr -s ', ' '\n')"; then echo 'closed to a node'
+elif [ "$(grep -v '# nodes$' /etc/kubernetes/landfall/metrics.nft)" = 'table inet landfall-metrics
 delete table inet landfall-metrics
 table inet landfall-metrics {
   chain input {
     type filter hook input priority filter; policy accept;
     iif "lo" accept
-    ip saddr { 10.0.0.11, 10.0.0.12, 10.0.0.13, 10.0.0.21 } accept
     ip saddr { 10.244.0.0/16 } accept
     tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
   }
-}
-END
+}' ]
 then echo 'open only to pods, nodes and metrics.from'
 else echo 'open to other addresses'; fi
 }
@@ -1144,7 +1142,7 @@ table inet landfall-metrics {
   chain input {
     type filter hook input priority filter; policy accept;
     iif "lo" accept
-    ip saddr { 10.0.0.11, 10.0.0.12, 10.0.0.13, 10.0.0.21 } accept
+    ip saddr { 10.0.0.11, 10.0.0.12, 10.0.0.13, 10.0.0.21 } accept # nodes
     ip saddr { 10.244.0.0/16 } accept
     tcp dport { 2381, 10249, 10257, 10259 } ct direction original drop
   }

@@ -298,7 +298,7 @@ kube -n kube-system patch deployment coredns --type=json -p '[{"op":"remove","pa
       await onHost(
         lab,
         HOST,
-        `${HANDS}\nkube taint node --all node-role.kubernetes.io/control-plane-; kube -n kube-system rollout undo deployment coredns --to-revision=1`,
+        `${HANDS}\nkube taint node --all node-role.kubernetes.io/control-plane-; kube -n kube-system rollout undo deployment coredns --to-revision=2`,
       );
     }
     await byHand('kube -n kube-system rollout status deployment coredns --timeout=120s --request-timeout=0');
@@ -321,7 +321,9 @@ kube -n kube-system patch deployment coredns --type=json -p '[{"op":"remove","pa
       },
     };
     const kube = 'kube -n landfall-proof';
-    await byHand(`kube create namespace landfall-proof; await ${kube} get serviceaccount default
+    await byHand(`kube create namespace landfall-proof
+kube label namespace landfall-proof pod-security.kubernetes.io/enforce=privileged
+await ${kube} get serviceaccount default
 ${kube} create -f - <<'END'
 ${JSON.stringify(pod)}
 END

@@ -596,6 +596,10 @@ describe('a running cluster', () => {
       'network/loaded',
       'network/bridge',
       'network/service-rules',
+      'settings/kube-apiserver',
+      'settings/kube-controller-manager',
+      'settings/kube-scheduler',
+      'secrets/active',
       'etcd/snapshot',
       'network/dns-answers',
     ]);

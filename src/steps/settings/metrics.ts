@@ -26,17 +26,18 @@ WantedBy=multi-user.target
 `;
 
 /** A connection from a pod to another host has the address of the pod's node. */
+const nodeAddresses = ({ cluster, hosts }: Scene): readonly string[] =>
+  cluster.nodes.flatMap((node) => clusterAddress(node, hosts[node.name]) ?? []).toSorted();
+
 function rulesText(scene: Scene): string {
-  const { cluster, hosts } = scene;
-  const nodes = cluster.nodes.flatMap((node) => clusterAddress(node, hosts[node.name]) ?? []);
-  const sources = withoutNested([cluster.network.pods, ...settingsOf(scene, 'metrics').from]);
+  const sources = withoutNested([scene.cluster.network.pods, ...settingsOf(scene, 'metrics').from]);
   return `table inet ${METRICS_TABLE}
 delete table inet ${METRICS_TABLE}
 table inet ${METRICS_TABLE} {
   chain input {
     type filter hook input priority filter; policy accept;
     iif "lo" accept
-    ip saddr { ${nodes.toSorted().join(', ')} } accept
+    ip saddr { ${nodeAddresses(scene).join(', ')} } accept # nodes
     ip saddr { ${sources.join(', ')} } accept
     tcp dport { ${METRICS_PORTS.join(', ')} } ct direction original drop
   }
@@ -48,18 +49,19 @@ table inet ${METRICS_TABLE} {
 export function metricsGuardSteps(scene: Scene): readonly Step[] {
   if (chosenSettings(scene, 'metrics').listen === undefined) return [];
   const rules = rulesText(scene);
-  // The address of a host that does not answer may be unknown. The rules must not lose it.
-  const isCurrent = scene.away === undefined ? sh`cmp -s - ${RULES} ${heredoc(rules)}` : sh`[ -s ${RULES} ]`;
+  const otherRules = rules.replace(/.*# nodes\n/, '');
   return [
     {
       id: 'settings/metrics-guard',
       title: 'Close the metrics ports to other networks',
       why: 'Monitoring needs the metrics of etcd, kube-proxy, the controller manager and the scheduler. The first two answer without a login. Without this rule, every machine that reaches the host could read them.',
       see: ['https://kubernetes.io/docs/concepts/cluster-administration/system-metrics/', 'man 8 nft'],
+      // An address too many is no difference: its host may only be down, and node remove changes no other host.
       read: sh`
         if ! nft list chain inet ${METRICS_TABLE} input 2>/dev/null | grep -q drop; then echo open
         elif ! [ -e ${`/etc/systemd/system/multi-user.target.wants/${UNIT}`} ]; then echo 'open after a reboot'
-        elif ${isCurrent}
+        elif printf '%s\n' ${nodeAddresses(scene)} | grep -qvxF "$(grep '# nodes$' ${RULES} | tr -s ', ' '\n')"; then echo 'closed to a node'
+        elif [ "$(grep -v '# nodes$' ${RULES})" = ${otherRules.trimEnd()} ]
         then echo 'open only to pods, nodes and metrics.from'
         else echo 'open to other addresses'; fi`,
       want: 'open only to pods, nodes and metrics.from',

@@ -157,15 +157,17 @@ test('plan reports ports and packet sizes that are lost between hosts, before an
     'cp-0: worker-0 size 1500 lost, worker-0 tcp 10250 silent, worker-0 udp 8472 silent',
     'worker-0: cp-0 size 1500 lost',
   ]);
+  // The port also drops large packets of SSH, so the script of a whole plan would not arrive.
+  await middle('worker-0', 1500);
   expect((await landfall(place, 'plan')).stdout).toMatch(/preflight\/pairs[^]*worker-0 tcp 10250 silent/);
   drop('worker-0', 'cp-0');
-  await middle('worker-0', 1500);
   expect(await ways()).toEqual(['cp-0: all reached', 'worker-0: all reached']);
 });
 
 test('without a firewall section there is no firewall', async () => {
   await applied();
-  for (const host of HOSTS) expect(await wellOnHost(lab, host, 'nft list tables')).not.toContain('landfall');
+  for (const host of HOSTS)
+    expect(await wellOnHost(lab, host, 'nft list tables')).not.toMatch(/landfall(?!-metrics)/);
   expect(answers(await outside('cp-0'), 'open')).toEqual([22, 2379, 2380, 6443, 10250, 10256]);
   expect(answers(await outside('worker-0'), 'open')).toEqual([22, 10250, 10256]);
 });

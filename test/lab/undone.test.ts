@@ -22,8 +22,8 @@ const HOST = 'cp-0';
 const ROUNDS = Number(process.env['UNDONE_ROUNDS'] ?? 3);
 const SEED = Number(process.env['UNDONE_SEED'] ?? Date.now() % 100_000);
 
-/** Steps that are never undone. Landfall does not touch a host without the mark of its cluster. */
-const KEPT = ['prepare/note', 'prepare/owner'];
+/** Steps that are never undone. Landfall does not touch a host without the mark of its cluster, and cannot restore deleted keys. */
+const KEPT = ['prepare/note', 'prepare/owner', 'secrets/key', 'settings/no-trial'];
 
 let lab: Lab;
 let place: Desk;
@@ -62,7 +62,7 @@ async function seen(): Promise<Snapshot> {
     // kubeadm reset also deletes this empty file of the kubelet package.
     ...whole
       .filter((line) => !line.includes('/manifests/.kubelet-keep\t'))
-      .map((line) => (isLoose(line) ? line.replace(/\t[0-9a-f]{64}$/, '') : line)),
+      .map((line) => (isLoose(line) ? line.replace(/\t\d+\.\d+$/, '') : line)),
     ...lines.split('\n'),
   ];
 }

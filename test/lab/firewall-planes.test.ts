@@ -98,7 +98,7 @@ test('apply creates the cluster with the firewall on, and one host has the virtu
 });
 
 test("control planes reach each other's etcd, and status --pairs reports no blocked node", async () => {
-  expect(await reached('cp-1', 'cp-2')).toBe('2379 2380 6443 10250');
+  expect(await reached('cp-1', 'cp-2')).toBe('2379 2380 6443 10250 10257 10259');
   const ended = await landfall(place, 'status', '--pairs');
   expect(ended.status, said(ended)).toBe(0);
   expect(ended.stdout).not.toMatch(/ to cp-\d: /);
@@ -120,7 +120,7 @@ test('a worker joins, and reaches only the ports for nodes', async () => {
   const ended = await landfall(place, 'node', 'add', 'worker-0', '--address', address('worker-0'), '--yes');
   expect(ended.status, said(ended)).toBe(0);
   expect(await openSteps(place)).toEqual([]);
-  expect(await reached('worker-0', 'cp-1')).toBe('6443 10250');
+  expect(await reached('worker-0', 'cp-1')).toBe('6443 10250 10257 10259');
   expect(await reached('cp-1', 'worker-0')).toBe('10250');
 });
 
@@ -130,7 +130,7 @@ test('node replace replaces a lost control plane', async () => {
   const ended = await landfall(place, 'node', 'replace', 'cp-1', '--yes', 'cp-1');
   expect(ended.status, said(ended)).toBe(0);
   expect(await openSteps(place)).toEqual([]);
-  expect(await reached('cp-1', 'cp-0')).toBe('2379 2380 6443 10250');
+  expect(await reached('cp-1', 'cp-0')).toBe('2379 2380 6443 10250 10257 10259');
   const proven = await landfall(place, 'status', '--prove');
   expect(proven.status, said(proven)).toBe(0);
 });

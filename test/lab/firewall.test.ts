@@ -205,13 +205,13 @@ test('enforce mode leaves only the allowed ports open, and the cluster works', a
   expect(answers(await outside('worker-0'), 'refused')).toEqual(NODE_PORT);
   const toPlane = await fromPeer('worker-0', 'cp-0');
   expect([answers(toPlane, 'open'), answers(toPlane, 'refused')]).toEqual([
-    [22, 6443, 10250],
+    [22, 6443, 10249, 10250, 10257, 10259],
     [9100, 30080],
   ]);
   const toWorker = await fromPeer('cp-0', 'worker-0');
   expect([answers(toWorker, 'open'), answers(toWorker, 'refused')]).toEqual([
-    [22, 10250],
-    [9100, 30080],
+    [22, 10249, 10250],
+    [9100, 10257, 10259, 30080],
   ]);
   // Tests DNS, a Service, traffic between pods, and a NodePort from outside.
   const proven = await landfall(place, 'status', '--prove');

@@ -135,3 +135,9 @@ export function normalizeArguments(inputs: readonly string[]): readonly string[]
     ...behind,
   ];
 }
+
+/** The flag `--patience` of the commands that change hosts. */
+export const patience: Flag<number | undefined> = countFlag(
+  'How long to wait for a host that stops answering (default: 600)',
+  'SECONDS',
+);

@@ -24,7 +24,7 @@ export const defaults: Action<DefaultsFlags> = async (context, flags) => {
   const missing = missingDefaults(sources);
   const isAdopted = flags.adopt && missing.length > 0;
   if (isAdopted) {
-    const byHand = 'add the fields that landfall defaults lists by hand';
+    const byHand = 'add the fields yourself; landfall defaults lists them';
     const withAll = (text: string): string =>
       missing.reduce((edited, { section, field, value }) => withField(edited, section, field, value), text);
     if (!(await writeCluster(context, flags, loaded, editCluster(loaded, withAll, byHand), byHand))) return 1;

@@ -2,7 +2,7 @@ import type { NetworkPlugin } from '../../model/cluster.ts';
 import type { ApplyFlags } from '../change/request.ts';
 import { type Argument, command } from '../arguments/command.ts';
 import type { ExplainFlags } from '../commands/explain.ts';
-import { booleanFlag, countFlag, OLDER_FILE_TEXT, repeatableFlag, textFlag } from '../base/flags.ts';
+import { booleanFlag, patience, OLDER_FILE_TEXT, repeatableFlag, textFlag } from '../base/flags.ts';
 import type { HostsTrustFlags } from '../commands/hosts-trust.ts';
 import type { InitFlags } from '../commands/init.ts';
 import type { KubeconfigFlags } from '../commands/kubeconfig.ts';
@@ -24,7 +24,6 @@ const PLUGINS = ['flannel', 'calico', 'cilium', 'none'] as const satisfies reado
 
 const only = repeatableFlag('Only this phase, step, or group of steps', 'PHASE|STEP', partNames);
 const node = repeatableFlag('Only this node', 'NAME', nodeNames);
-const patience = countFlag('How long to wait for a host that stops answering (default: 600)', 'SECONDS');
 
 export const init = command<InitFlags>({
   brief: 'Create a cluster.yaml',

@@ -3,6 +3,7 @@ import { command } from '../arguments/command.ts';
 import {
   booleanFlag,
   countFlag,
+  patience,
   OLDER_FILE_TEXT,
   parseText,
   repeatableFlag,
@@ -45,7 +46,7 @@ const leaveFlags = {
   },
   drainLimit: countFlag('How long the pods may take to move (default: 600)', 'SECONDS'),
   olderFile: booleanFlag(OLDER_FILE_TEXT),
-  patience: countFlag('How long to wait for a host that stops answering (default: 600)', 'SECONDS'),
+  patience,
 } as const;
 
 const ends = {
@@ -116,7 +117,7 @@ export const nodeAdd = command<NodeAddFlags>({
     taint: repeatableFlag('Taint of the node', 'KEY=VALUE:EFFECT'),
     yes: booleanFlag('Do not ask for confirmation'),
     olderFile: booleanFlag(OLDER_FILE_TEXT),
-    patience: countFlag('How long to wait for a host that stops answering (default: 600)', 'SECONDS'),
+    patience,
   },
   aliases: { y: 'yes' },
   args: [{ placeholder: 'NODE', brief: 'Name of the new node' }],

@@ -1,6 +1,6 @@
 import { command } from '../arguments/command.ts';
 import type { Context } from '../base/context.ts';
-import { booleanFlag, countFlag, parseText, textFlag } from '../base/flags.ts';
+import { booleanFlag, patience, parseText, textFlag } from '../base/flags.ts';
 import { nodeNames } from '../arguments/proposals.ts';
 import type { RecoverConcern, RecoverFlags } from '../commands/recover.ts';
 
@@ -48,7 +48,7 @@ export const recover = command<RecoverFlags>({
     },
     cluster: textFlag('Name of the cluster, as confirmation', 'NAME'),
     yes: booleanFlag('Do not ask for confirmation'),
-    patience: countFlag('How long to wait for a host that stops answering (default: 600)', 'SECONDS'),
+    patience,
   },
   ends: {
     0: 'the cluster works again, and every host that answers is a node of it',

@@ -1,5 +1,5 @@
 import { command } from '../arguments/command.ts';
-import { booleanFlag, countFlag, OLDER_FILE_TEXT } from '../base/flags.ts';
+import { booleanFlag, patience, OLDER_FILE_TEXT } from '../base/flags.ts';
 import type { DefaultsFlags } from '../commands/defaults.ts';
 import type { RotateFlags } from '../commands/secrets-rotate.ts';
 
@@ -27,7 +27,7 @@ export const secretsRotate = command<RotateFlags>({
   flags: {
     yes: booleanFlag('Do not ask for confirmation'),
     olderFile: booleanFlag(OLDER_FILE_TEXT),
-    patience: countFlag('How long to wait for a host that stops answering (default: 600)', 'SECONDS'),
+    patience,
   },
   aliases: { y: 'yes' },
   ends: {

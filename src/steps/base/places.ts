@@ -90,6 +90,9 @@ export const ENCRYPTION_FILE = `${API_FOLDER}/encryption.yaml`;
 /** A folder with the audit log. */
 export const AUDIT_FOLDER = '/var/log/kubernetes-audit';
 
+/** The static pod manifest of the API server. kubeadm writes it. */
+export const API_MANIFEST = '/etc/kubernetes/manifests/kube-apiserver.yaml';
+
 /** The static pod manifest of etcd. kubeadm writes it. */
 export const ETCD_MANIFEST = '/etc/kubernetes/manifests/etcd.yaml';
 

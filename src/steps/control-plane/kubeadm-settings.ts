@@ -14,7 +14,7 @@ import {
 } from '../kubeadm/components.ts';
 import { apiProbe, type StepGroup } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
-import { FILES } from '../base/places.ts';
+import { API_MANIFEST, FILES } from '../base/places.ts';
 import type { Step } from '../base/step.ts';
 
 /** On the first control plane: updates the configuration that kubeadm stores in the cluster for joining nodes and upgrades. */
@@ -103,8 +103,6 @@ export function superAdmin({ cluster }: Scene): readonly Step[] {
   ];
 }
 
-const MANIFEST = '/etc/kubernetes/manifests/kube-apiserver.yaml';
-
 /** Writes the manifest of the API server again with kubeadm, and waits until the API server has restarted. */
 const rewriteManifest = sh`
   running() { crictl ps -q --name '^kube-apiserver$'; }
@@ -135,7 +133,7 @@ function apiServerFlag(
   about: Pick<Step, 'id' | 'title' | 'why' | 'after' | 'want'> & { readonly lacking: string },
 ): Step {
   const { lacking, ...step } = about;
-  const has = sh`grep -qxE ${` *- --${flag.name}=${flag.value}`} ${MANIFEST} 2>/dev/null`;
+  const has = sh`grep -qxE ${` *- --${flag.name}=${flag.value}`} ${API_MANIFEST} 2>/dev/null`;
   return {
     ...step,
     see: ['https://kubernetes.io/docs/reference/command-line-tools-reference/kube-apiserver/'],

@@ -4,7 +4,7 @@ import { API_CLUES } from '../base/clues.ts';
 import { API_NOT_ANSWERING, apiProbe, kubectl } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
 import type { Step } from '../base/step.ts';
-import { MANIFEST_FOLDER } from '../etcd/local.ts';
+import { API_MANIFEST } from '../base/places.ts';
 import type { About } from '../kinds/about.ts';
 import { ownFile } from '../kinds/own-file.ts';
 import { admissionConfig, type ApiFile, auditPolicy, authenticationConfig } from '../kubeadm/api-files.ts';
@@ -45,7 +45,6 @@ export function apiFileSteps(scene: Scene): readonly Step[] {
 /** Has work only while an API server runs without a default for Pod Security. */
 function existingNamespaces(scene: Scene, { flag }: ApiFile): Step {
   const label = 'pod-security.kubernetes.io';
-  const manifest = `${MANIFEST_FOLDER}/kube-apiserver.yaml`;
   const unlabeled = sh`namespaces -l ${`!${label}/enforce`}`;
   return {
     id: 'settings/existing-namespaces',
@@ -54,7 +53,7 @@ function existingNamespaces(scene: Scene, { flag }: ApiFile): Step {
     see: [POD_SECURITY],
     probes: [apiProbe(scene)],
     read: sh`
-      if [ -e ${manifest} ] && ! grep -q -e ${`--${flag}=`} ${manifest}; then
+      if [ -e ${API_MANIFEST} ] && ! grep -q -e ${`--${flag}=`} ${API_MANIFEST}; then
         [ "$(probe api)" = ok ] && ${kubectl(scene)} get ${unlabeled} -o name || echo ${API_NOT_ANSWERING}
       fi | grep . || echo 'none to label'`,
     want: 'none to label',

@@ -1,11 +1,11 @@
-import { controlPlanes, type Node } from '../../model/cluster.ts';
+import type { Node } from '../../model/cluster.ts';
 import { settingsOf } from '../../model/settings.ts';
 import { type Shell, sh } from '../../shell/sh.ts';
 import { DISK_CLUES } from '../base/clues.ts';
+import { answeringNodes } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
-import { API_FOLDER, ENCRYPTION_FILE, ETCD_FILES } from '../base/places.ts';
+import { API_FOLDER, API_MANIFEST, ENCRYPTION_FILE, ETCD_FILES } from '../base/places.ts';
 import type { Clue, Step } from '../base/step.ts';
-import { MANIFEST_FOLDER } from '../etcd/local.ts';
 import { hasEncryptionKeys } from '../kubeadm/components.ts';
 import {
   IDENTITY_LINE,
@@ -23,12 +23,11 @@ import {
 export const ENCRYPTION_DOCS = 'https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/';
 
 const SLOT = 'encryption-keys';
-const MANIFEST = `${MANIFEST_FOLDER}/kube-apiserver.yaml`;
 
 const keysOf = ({ hosts }: Scene, { name }: Node): readonly string[] => hosts[name]?.encryptionKeys ?? [];
 
-const answeringPlanes = ({ cluster, away = [] }: Scene): readonly Node[] =>
-  controlPlanes(cluster).filter(({ name }) => !away.includes(name));
+const answeringPlanes = (scene: Scene): readonly Node[] =>
+  answeringNodes(scene).filter(({ role }) => role === 'control-plane');
 
 /** The control plane whose keys the others copy: the member of the cluster with the most keys. */
 function keySource(scene: Scene): Node {
@@ -92,11 +91,11 @@ export function keySteps(scene: Scene): readonly Step[] {
       make: sh`
         if ! ${hasKey(sh`${wanted}`)}; then
           active=$(${keyNames} | head -n 1)
-          if [ -z "$active" ] && grep -qs -e --encryption-provider-config= ${MANIFEST}; then
+          if [ -z "$active" ] && grep -qs -e --encryption-provider-config= ${API_MANIFEST}; then
             echo 'the API server has had keys, but their file is missing'; exit 1
           fi
           keys=$(${keyLines} || echo ${IDENTITY_LINE}; ${newKeyLine(settingsOf(scene, 'secrets').keyVersion)})
-          if [ -e ${MANIFEST} ] || [ -d /var/lib/etcd/member ]; then active=\${active:-identity}
+          if [ -e ${API_MANIFEST} ] || [ -d /var/lib/etcd/member ]; then active=\${active:-identity}
           else active=${wanted}; printf '%s\n' "$keys" | ${onlyNames} | grep "^$active" >${PURGED}; fi
           ${writeKeyFile}
         fi
@@ -121,7 +120,7 @@ export function keyCopySteps(scene: Scene): readonly Step[] {
         keys=$(slot ${SLOT})
         if [ -z "$keys" ]; then echo 'this run has not received the keys'; exit 1; fi
         names=$(printf '%s\n' "$keys" | ${onlyNames})
-        active=$({ if [ -e ${MANIFEST} ]; then ${keyNames} || :; fi; echo "$names"; } | head -n 1)
+        active=$({ if [ -e ${API_MANIFEST} ]; then ${keyNames} || :; fi; echo "$names"; } | head -n 1)
         if ! echo "$names" | grep -qxF "$active"; then echo "this host encrypts with $active, which the others do not have"; exit 1; fi
         ${writeKeyFile}
         if ! [ -d /var/lib/etcd/member ]; then echo "$active" >${PURGED}; fi`,

@@ -11,17 +11,18 @@ const FOLDERS = {
   shell: ['model'],
   files: ['model'],
   steps: ['model', 'shell'],
+  addons: ['model', 'shell', 'steps'],
   plan: ['model', 'shell', 'steps'],
   ssh: ['model', 'shell', 'files'],
   config: ['model', 'files'],
-  run: ['model', 'shell', 'steps', 'plan', 'ssh', 'files'],
+  run: ['model', 'shell', 'steps', 'addons', 'plan', 'ssh', 'files'],
   report: ['model', 'shell', 'steps', 'plan', 'run'],
   lab: ['model', 'shell', 'files'],
-  cli: ['model', 'shell', 'files', 'steps', 'plan', 'ssh', 'config', 'run', 'report', 'lab'],
+  cli: ['model', 'shell', 'files', 'steps', 'addons', 'plan', 'ssh', 'config', 'run', 'report', 'lab'],
 };
 
 /** These do no I/O: they import nothing of Node.js. */
-const PURE = ['model', 'shell', 'steps', 'plan', 'report'];
+const PURE = ['model', 'shell', 'steps', 'addons', 'plan', 'report'];
 
 /** The rooms of a folder, from the lowest to the highest. Files beside the rooms are above all of them. */
 const ROOMS = {
@@ -37,6 +38,7 @@ const ROOMS = {
     'etcd',
     'control-plane',
     'network',
+    'releases',
     'members',
     'settings',
     'recover',
@@ -49,8 +51,8 @@ const ROOMS = {
   cli: ['base', 'terminal', 'arguments', 'files', 'hosts', 'change', 'interview', 'commands', 'definitions'],
 };
 
-const folderRule = (folder) => {
-  const closed = Object.keys(FOLDERS).filter((name) => name !== folder && !FOLDERS[folder].includes(name));
+const folderRule = (folder, also = []) => {
+  const closed = Object.keys(FOLDERS).filter((name) => name !== folder && ![...FOLDERS[folder], ...also].includes(name));
   const allowed = FOLDERS[folder].join(', ') || 'none of its neighbors';
   return [
     ...(closed.length === 0
@@ -118,6 +120,8 @@ export default {
   overrides: [
     ...Object.keys(FOLDERS).map((folder) => restricted([`src/${folder}/**/*.ts`], folderRule(folder))),
     ...roomRules,
+    // The table of contents is above the add-ons.
+    restricted(['src/steps/phases.ts'], folderRule('steps', ['addons'])),
     {
       files: ['src/**/*.test.ts', '*.config.{js,ts}', 'test/**/*.ts', 'bench/**/*.ts'],
       rules: { 'no-restricted-imports': 'off', 'import/no-default-export': 'off' },

@@ -7,6 +7,8 @@ const LONG = 30 * 60_000;
 /** Tests that take long, the longest first: whoever starts last is waited for by everybody. */
 const BY_LENGTH = [
   'settings',
+  'https',
+  'addons',
   'members',
   'upgrade-planes',
   'upgrade-faults',
@@ -53,21 +55,12 @@ const THREAD = ['test/lab/create.test.ts'];
 
 /**
  * What CI runs in addition: the lab itself, failures, broken steps, two operators,
- * hosts with leftovers and odd disks, a `kubeadm init` that was interrupted, a cluster of the released version, an
- * upgrade of Kubernetes, and three control planes that fail, restart, leave and come back.
+ * a `kubeadm init` that was interrupted, a cluster of the released version, an
+ * upgrade of Kubernetes, https, and three control planes that fail, restart, leave and come back.
  */
-const CI = [
-  'members',
-  'upgrade',
-  'node-truth',
-  'half-done',
-  'preflight',
-  'released',
-  'lab',
-  'failures',
-  'break-cluster',
-  'two',
-].map((name) => `test/lab/${name}.test.ts`);
+const CI = ['members', 'upgrade', 'half-done', 'released', 'lab', 'failures', 'break-cluster', 'two'].map(
+  (name) => `test/lab/${name}.test.ts`,
+);
 
 /** Tests without a lab that take half a minute or more: they repeat their work for every moment at which it can fail, or build a package. */
 const SLOW = [

@@ -115,7 +115,7 @@ found=$({
     if (words ~ /untolerated taint[(]s[)]/) words = words " (taints of " taints ")"
     if (words != "") print $1 "|" substr(words, 1, 600)
     n = split($5, containers, " ")
-    for (i = 1; i <= n; i++) if ($2 ~ /^(kube-system|kube-flannel|calico-system|tigera-operator)[/]/ && split(containers[i], part, "=") && part[2] != "") print "ended|" $1 "|" $2 "|" part[1]
+    for (i = 1; i <= n; i++) if ($2 ~ /^(kube-system|kube-flannel|calico-system|tigera-operator|metallb-system|cert-manager|traefik)[/]/ && split(containers[i], part, "=") && part[2] != "") print "ended|" $1 "|" $2 "|" part[1]
   }')
 printf '%s\n' "$found" | sed -n 's/^ended|//p' | head -n 4 | while IFS='|' read -r app pod container; do
   { timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl logs -n "${pod%%/*}" "${pod#*/}" -c "$container" --tail 40 --previous 2>/dev/null || timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl logs -n "${pod%%/*}" "${pod#*/}" -c "$container" --tail 40 2>/dev/null; } </dev/null |

@@ -253,7 +253,7 @@ describe('completion', () => {
       expect([it.err(), it.code()]).toEqual(['', 0]);
       return it.out().split('\n').slice(0, -1);
     };
-    expect(await proposed('pl')).toEqual(['plan']);
+    expect(await proposed('pl')).toEqual(['plan', 'platform']);
     expect(await proposed('plan', '--o')).toEqual(['--only', '--out']);
     expect(await proposed('explain', 'kernel/ip')).toEqual(['kernel/ip-forward']);
     expect(await proposed('plan', '--node', '')).toContain('cp-0');

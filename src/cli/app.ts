@@ -14,6 +14,7 @@ import { clusterFlag } from './arguments/cluster-name.ts';
 import { command } from './arguments/command.ts';
 import * as commands from './definitions/cluster.ts';
 import * as lab from './definitions/lab.ts';
+import * as platform from './definitions/platform.ts';
 import * as settings from './definitions/settings.ts';
 import * as node from './definitions/node.ts';
 import { recover } from './definitions/recover.ts';
@@ -54,6 +55,11 @@ export const COMMANDS = buildRouteMap<string, Context>({
       docs: { brief: 'Change the nodes of the cluster: add, remove, replace' },
     }),
     recover,
+    expose: platform.expose,
+    platform: buildRouteMap<string, Context>({
+      routes: { export: platform.platformExport, purge: platform.platformPurge },
+      docs: { brief: 'Manage add-ons: export, purge' },
+    }),
     defaults: settings.defaults,
     secrets: buildRouteMap<string, Context>({
       routes: { rotate: settings.secretsRotate },

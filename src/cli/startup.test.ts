@@ -78,7 +78,7 @@ describe('starting up', () => {
     const { files, packages } = loadedAtOnce(MAIN);
     expect(packages.filter((name) => !name.startsWith('node:'))).toEqual(['@stricli/core']);
     expect(files.filter((file) => !/\/src\/(cli|report)\/|\/own-version\.ts$/.test(file))).toEqual([]);
-    expect(files.length).toBeLessThan(21);
+    expect(files.filter((file) => !file.includes('/definitions/')).length).toBeLessThan(15);
   });
 
   test('loads little code before connecting to hosts', () => {

@@ -7,7 +7,9 @@ import { checkCertificates } from './checks/certificates.ts';
 import { checkEndpoint } from './checks/endpoint.ts';
 import { checkEtcd } from './checks/etcd.ts';
 import { complete } from './schema/defaults.ts';
-import { lockPath, pathFrom, readText } from './text/file.ts';
+import { type ListFiles, readManifests } from './checks/manifests.ts';
+import { checkPlatform } from './checks/platform.ts';
+import { documentsAt, lockPath, pathFrom, readText } from './text/file.ts';
 import { checkFirewall } from './checks/firewall.ts';
 import { foreign } from './form/foreign.ts';
 import { type HeldLock, lockedFor, readLock } from './lock/lock.ts';
@@ -35,7 +37,7 @@ import { checkVirtualIP } from './checks/virtual-ip.ts';
 /** A valid cluster.yaml, with the places of its values. */
 export interface Reading {
   readonly cluster: Cluster;
-  /** The text of the file without a byte order mark, followed by the certificates that it refers to. */
+  /** The text of the file without a byte order mark, followed by what identifies the files that it refers to. */
   readonly source: string;
   /** The place of a value, or of its nearest parent, for problems that are found later: `['nodes', 0, 'address']`. */
   readonly place: (path: Path, label?: string) => Place;
@@ -72,7 +74,7 @@ export function loadCluster(file: string): Loaded {
     kubernetes: read.lock.kubernetes,
     place: `${lockFile}:${read.line}`,
   };
-  const reading = text && collect(problems, () => readCluster(text, held, filesBeside(file)));
+  const reading = text && collect(problems, () => readCluster(text, held, ...filesBeside(file)));
   if (reading === undefined || problems.length > 0) throw new Problems(sorted(problems));
   return {
     ...besideLock(reading, read?.lock),
@@ -106,7 +108,12 @@ function hopsTo({ kubernetes }: Cluster, held: HeldLock | undefined): readonly s
  * @param readFile reads the files that cluster.yaml refers to. Without it, as in an editor, each of them is a problem.
  * @throws Problems all problems with their places, in the order of their lines
  */
-export function readCluster(text: Text, held?: LockedVersion, readFile: ReadFile = noFiles): Reading {
+export function readCluster(
+  text: Text,
+  held?: LockedVersion,
+  readFile: ReadFile = noFiles,
+  listFiles: ListFiles = (path) => [path],
+): Reading {
   const { tree, problems } = readTree(text);
   if (tree === undefined) throw new Problems(toReport(text, problems));
   const page: Page & { readonly schema: typeof clusterFile } = { text, tree, schema: clusterFile };
@@ -115,6 +122,7 @@ export function readCluster(text: Text, held?: LockedVersion, readFile: ReadFile
   const { data, problems: ofShape, wrong } = checkShape(page);
   const draft = { page, wrong };
   const trusted = readTrust(draft, readFile, new Date());
+  const own = readManifests(draft, readFile, listFiles);
   const found = [
     ...problems,
     ...ofShape,
@@ -136,25 +144,32 @@ export function readCluster(text: Text, held?: LockedVersion, readFile: ReadFile
     ...checkProxy(draft),
     ...checkFirewall(draft),
     ...checkSettings(draft),
+    ...checkPlatform(draft),
+    ...own.problems,
   ];
   if (found.length > 0) throw new Problems(toReport(text, found));
   if (data === undefined) throw new Error('a cluster.yaml without problems gave no cluster');
+  const cluster = complete(data, trusted.authorities, own.manifests);
   return {
-    cluster: complete(data, trusted.authorities),
-    source: [text.content, ...trusted.authorities.map(({ pem }) => pem)].join(''),
+    cluster,
+    source: text.content + referredText(cluster),
     place: (path, label) => placeAt(page, path, label),
   };
 }
 
-/** Reads the files that a cluster.yaml refers to. */
-export function filesBeside(file: string): ReadFile {
-  return (path) => readText(pathFrom(file, path)).content;
+/** Reads and lists the files that a cluster.yaml refers to. */
+export function filesBeside(file: string): readonly [ReadFile, ListFiles] {
+  return [(path) => readText(pathFrom(file, path)).content, (path) => documentsAt(file, path)];
 }
 
-/** The text of cluster.yaml alone, without the certificates that follow it in `source`. */
+/** A text that changes when a file changes that cluster.yaml refers to. */
+function referredText({ trust = [], platform }: Cluster): string {
+  return [...trust.map(({ pem }) => pem), platform?.manifests?.sha256 ?? ''].join('');
+}
+
+/** The text of cluster.yaml alone, without what follows it in `source`. */
 export function ownText({ source, cluster }: Reading): string {
-  const added = (cluster.trust ?? []).reduce((sum, { pem }) => sum + pem.length, 0);
-  return source.slice(0, source.length - added);
+  return source.slice(0, source.length - referredText(cluster).length);
 }
 
 const noFiles: ReadFile = () => {

@@ -8,6 +8,7 @@ import type { Authority, Proxy } from './outside.ts';
 import type { Registries } from './registries.ts';
 import type { Runtime } from './runtime.ts';
 import type { KubeletSettings, Settings, SettingSections, SomeOf } from './settings.ts';
+import type { Platform } from './platform.ts';
 import type { UpgradePolicy } from './upgrade-policy.ts';
 
 /** What a node does: run the control plane, or only workloads. */
@@ -95,6 +96,7 @@ export interface Cluster extends SomeOf<SettingSections> {
   readonly finalKubernetes?: string;
   /** Absent if not set. */
   readonly upgrade?: UpgradePolicy;
+  readonly platform?: Platform;
   /** The controlPlaneEndpoint of kubeadm: a name and a port that do not depend on a single node. */
   readonly endpoint: {
     readonly host: string;

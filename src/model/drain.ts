@@ -1,3 +1,4 @@
+import { DISPOSABLE } from './platform.ts';
 import { matches, type Selector } from './selector.ts';
 
 /** The parts of a pod that matter for a drain. */
@@ -113,7 +114,9 @@ function concernsOf(pod: Pod, reading: DrainReading): readonly Concern[] {
       ? []
       : [{ kind: 'budget' as const, ...base, by: blocking.map((b) => `${b.namespace}/${b.name}`) }]),
     ...(pod.owner === undefined ? [{ kind: 'unmanaged' as const, ...base, by: [] }] : []),
-    ...(pod.emptyDirs.length === 0 ? [] : [{ kind: 'emptydir' as const, ...base, by: pod.emptyDirs }]),
+    ...(pod.emptyDirs.length === 0 || pod.labels[DISPOSABLE] === 'true'
+      ? []
+      : [{ kind: 'emptydir' as const, ...base, by: pod.emptyDirs }]),
     ...(controller?.replicas === 1 ? [{ kind: 'single' as const, ...base, by: [] }] : []),
   ];
 }

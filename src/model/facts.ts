@@ -69,6 +69,8 @@ export interface Facts {
   readonly encryptionKeys?: readonly string[];
   /** SHA-256 of the manifests of the network plugin that this host has downloaded. */
   readonly pluginFiles?: readonly string[];
+  /** Whether the host has the folder for add-ons; absent if not. */
+  readonly addons?: true;
   /** Whether keepalived is configured here; absent if not. */
   readonly keepalived?: true;
   /** Whether the host has completely joined a cluster; absent if not. */

@@ -42,6 +42,14 @@ export interface NetworkLock {
   readonly images: readonly string[];
 }
 
+/** A chart, a manifest or a program, with the checksum of its first download. */
+export interface Pin {
+  /** A URL, or the paths of the user's files. */
+  readonly source: string;
+  readonly version?: string;
+  readonly sha256: string;
+}
+
 /** The contents of landfall.lock: the exact versions that were chosen for cluster.yaml. It is kept in git beside that file. */
 export interface Lock {
   /** The exact Kubernetes version, without a leading v: `1.36.3`. */
@@ -56,6 +64,8 @@ export interface Lock {
    */
   readonly keys: { readonly kubernetes: string; readonly crio?: string; readonly docker?: string };
   readonly network: NetworkLock;
+  /** What the section `platform` installs, by name; absent without that section. */
+  readonly addons?: Readonly<Record<string, Pin>>;
   /** Image digests (`sha256:…`) by full reference, from the first pull; empty until then. */
   readonly images: Readonly<Record<string, string>>;
 }

@@ -61,8 +61,21 @@ export function networkOf(address: string, prefix: number): Cidr {
   return { text: `${toAddress(first)}/${prefix}`, first, last: first + size - 1, prefix };
 }
 
-/** Whether two networks share an address. */
-export function overlap(a: Cidr, b: Cidr): boolean {
+/** The addresses from one to another, as 32-bit numbers. */
+export type AddressRange = Pick<Cidr, 'first' | 'last'>;
+
+/** Parses `10.0.0.240-10.0.0.250`, `10.0.0.240/28` or one address; undefined for other texts, and for a range that runs backwards. */
+export function parseRange(text: string): AddressRange | undefined {
+  const network = parseCidr(text);
+  if (typeof network !== 'string') return network;
+  const [from = '', to = from, ...more] = text.split('-');
+  if (!isIPv4(from) || !isIPv4(to) || more.length > 0) return undefined;
+  const range = { first: toNumber(from), last: toNumber(to) };
+  return range.first <= range.last ? range : undefined;
+}
+
+/** Whether two ranges share an address. */
+export function overlap(a: AddressRange, b: AddressRange): boolean {
   return a.first <= b.last && b.first <= a.last;
 }
 
@@ -101,6 +114,7 @@ function toNumber(address: string): number {
   return address.split('.').reduce((sum, octet) => sum * 256 + Number(octet), 0);
 }
 
-function toAddress(number: number): string {
+/** An IPv4 address as text. */
+export function toAddress(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join('.');
 }

@@ -63,17 +63,21 @@ function inOrder(nodes: readonly Node[]): readonly Omit<Node, 'hostKey'>[] {
 /**
  * A cluster as canonical cluster.yaml: with every default, without comments, and with nodes sorted by role and name. Files with the same
  * meaning have the same text. The SSH access (`ssh`, `hostKey`) is left out, because it is not applied to the cluster, and Landfall itself
- * updates the port. Certificate authorities appear by file name, which contains a part of the fingerprint. The text contains no secrets,
- * like {@link Cluster}.
+ * updates the port. Certificate authorities appear by file name, which contains a part of the fingerprint, and manifests by checksum.
+ * The text contains no secrets, like {@link Cluster}.
  */
 export function specText(cluster: Cluster): string {
-  const { endpoint, ssh: _ssh, finalKubernetes: _final, trust, nodes, ...rest } = cluster;
+  const { endpoint, ssh: _ssh, finalKubernetes: _final, trust, platform, nodes, ...rest } = cluster;
   const document = {
     apiVersion: 'landfall/v1',
     kind: 'Cluster',
     ...rest,
     endpoint: endpointOf(endpoint),
     trust: trust?.map(({ file }) => file),
+    platform: platform && {
+      ...platform,
+      manifests: platform.manifests && { ...platform.manifests, text: undefined },
+    },
     nodes: inOrder(nodes),
   };
   return `${linesOf(document as unknown as Fields).join('\n')}\n`;

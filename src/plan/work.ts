@@ -3,7 +3,7 @@ import { controlPlanes } from '../model/cluster.ts';
 import type { Facts } from '../model/facts.ts';
 import { withLeadFirst } from '../model/lead.ts';
 import type { Lock } from '../model/lock.ts';
-import type { Phase, Stage } from '../steps/base/phase.ts';
+import type { Phase, Scene, Stage } from '../steps/base/phase.ts';
 import type { Step } from '../steps/base/step.ts';
 
 /** The name of the operator's own machine among the hosts. */
@@ -40,6 +40,14 @@ export function clusterNode(ground: Pick<Ground, 'cluster' | 'facts'>): Node | u
   return controlPlanes(withLeadFirst(ground.cluster, ground.facts)).find(
     (node) => ground.facts[node.name] !== undefined,
   );
+}
+
+/** The scene of {@link clusterNode}. The facts of a control plane must be known. */
+export function clusterScene(ground: Ground): Scene {
+  const node = clusterNode(ground);
+  const facts = node && ground.facts[node.name];
+  if (node === undefined || facts === undefined) throw new Error('no control plane has answered');
+  return { ...ground, node, facts, hosts: ground.facts };
 }
 
 function stands(stage: Stage, phase: Phase, ground: Ground): readonly { host: string; node: Node }[] {

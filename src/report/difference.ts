@@ -1,3 +1,4 @@
+import { NO_DIFF } from '../steps/base/step.ts';
 import { diffLines } from 'diff';
 import type { Look } from './look.ts';
 import { printable } from './width.ts';
@@ -63,11 +64,27 @@ export function summary(reading: string, want: string): string {
   return `${changed} of ${Math.max(wanted, 1)} lines ${changed === 1 ? 'differs' : 'differ'}`;
 }
 
+/** The lines of a step that prints its own diff. Each line names or shows an object, so three times as many are shown. */
+function ownDiffLines(reading: string, { paint, signs }: Look, most: number): string[] {
+  const paints: Readonly<Record<string, (text: string) => string>> = {
+    '+': paint.right,
+    '~': paint.differs,
+    ' ': paint.faint,
+  };
+  const all = linesOf(printable(reading));
+  const shown = all.slice(0, 3 * most).map((line) => (paints[line.charAt(0)] ?? paint.wrong)(line));
+  const rest = all.length - shown.length;
+  return rest === 0
+    ? shown
+    : [...shown, paint.faint(`  ${rest} more ${signs.ellipsis} (plan --full shows all)`)];
+}
+
 /**
  * A difference for people, with a sign before each line.
  * @param most how many lines are shown before `4 more …`; `Infinity` shows all.
  */
 export function differenceLines(reading: string, want: string, look: Look, most: number): string[] {
+  if (want === NO_DIFF) return ownDiffLines(reading, look, most);
   const { paint, signs } = look;
   const whole = hunks(
     difference(printable(reading), printable(want)),

@@ -1,5 +1,6 @@
 import type { Finding, Forecast } from '../plan/plan.ts';
 import { isUnanswered } from '../plan/unanswered.ts';
+import { NO_DIFF } from '../steps/base/step.ts';
 import { differenceLines, summary } from './difference.ts';
 import type { Look } from './look.ts';
 import { listed } from './words.ts';
@@ -36,6 +37,7 @@ function until(finding: Finding): string {
 
 function isLong(finding: Finding): boolean {
   if (finding.long === true) return true;
+  if (finding.want === NO_DIFF) return false;
   return finding.reading.split('\n').length > LONG || finding.want.split('\n').length > LONG;
 }
 

@@ -132,6 +132,7 @@ const facts = z.object({
     .array(text)
     .exactOptional()
     .meta({ description: 'the names of the keys for Secrets, the active one first' }),
+  addons: z.literal(true).exactOptional().meta({ description: 'the host has the folder for add-ons' }),
   pluginFiles: z
     .array(text)
     .exactOptional()
@@ -177,6 +178,10 @@ const lock = z
       })
       .meta({ description: 'the network plugin' }),
     images: z.record(text, text),
+    addons: z
+      .record(text, z.object({ source: text, version: text.exactOptional(), sha256: text }))
+      .exactOptional()
+      .meta({ description: 'what the section platform installs, by name' }),
     defaults: z
       .literal(2)
       .exactOptional()

@@ -1,4 +1,5 @@
 import { Problem } from '../model/problem.ts';
+import { OPERATOR } from '../plan/work.ts';
 import { causeOf } from '../steps/base/cause.ts';
 import type { Clue, Step } from '../steps/base/step.ts';
 import type { StepState } from './event.ts';
@@ -47,7 +48,8 @@ function saw(failure: Failure, clue: Clue | undefined): string {
     .join('\n');
 }
 
-function summary({ step, state, host, status }: Failure): string {
+function summary({ step, state, host: name, status }: Failure): string {
+  const host = name === OPERATOR ? 'this machine' : name;
   const title = step.title.charAt(0).toLowerCase() + step.title.slice(1);
   if (state === 'wrong') return `this check fails on ${host}: ${title}`;
   if (state === 'failed') return `this step failed on ${host} (exit status ${status ?? '?'}): ${title}`;

@@ -1,6 +1,7 @@
 import pMap from 'p-map';
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
+import { pinsFor } from '../addons/pins.ts';
 import { type Cluster, controlPlanes } from '../model/cluster.ts';
 import type { Facts } from '../model/facts.ts';
 import type { Lock } from '../model/lock.ts';
@@ -18,6 +19,7 @@ import { proxyVariablesToUnset } from '../steps/base/proxy.ts';
 import { APPLIED_STEP } from '../steps/control-plane/record-applied.ts';
 import { recoveryProblem, markOutdatedNodes } from './epoch.ts';
 import { type CheckedItems, runCheckScript, HANGING_CHECK } from './heard.ts';
+import { withPins } from './pins.ts';
 import { secretsOf } from './secret.ts';
 import type { Slot, Step } from '../steps/base/step.ts';
 
@@ -170,6 +172,14 @@ export function hostOf(site: Site, name: string): Host {
   return host;
 }
 
+/** The exact versions for cluster.yaml, with the checksums of its add-ons. @throws Problem or Problems if nothing fits or a download fails. */
+export function resolveLock(site: Site, facts: HostFacts['facts']): Promise<Lock> {
+  const { cluster } = site;
+  return withPins({ cluster, lock: site.resolve(cluster, facts, site.lock), facts }, async (node, script) =>
+    unwrap([await caught(ask(hostOf(site, node), script, 'the downloads of the add-ons'))]).join(''),
+  );
+}
+
 /** The work of each host, computed from its facts. */
 interface Layout {
   readonly works: readonly Work[];
@@ -229,6 +239,7 @@ function guess(site: Site, choice: Choice): ReadonlyMap<string, Guess> {
   )
     return new Map();
   try {
+    if (pinsFor(site.cluster, lock, facts).missing.length > 0) return new Map();
     const { worksOf } = layOutAll(site, { lock, facts }, choice);
     return new Map(
       [...worksOf].flatMap(([name, works]): readonly (readonly [string, Guess])[] => {
@@ -263,7 +274,7 @@ export async function survey(site: Site, choice: Choice = {}): Promise<Survey> {
   // This takes longest, so it starts first.
   const guessed = guess(site, choice);
   const { facts, away } = await readRequiredFacts(site);
-  const lock = site.resolve(site.cluster, facts, site.lock);
+  const lock = await resolveLock(site, facts);
   const { works, isPart, worksOf } = layOutAll(site, { lock, facts }, choice);
   const nodes = site.cluster.nodes.filter(({ name }) => worksOf.has(name));
   const read = unwrap(

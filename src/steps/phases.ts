@@ -1,3 +1,5 @@
+import { httpsPageSteps, httpsRouteSteps } from '../addons/https/proof.ts';
+import { addonChecks, addonHostSteps, addonSteps } from '../addons/steps.ts';
 import { controlPlanes, isFirstControlPlane, joiningControlPlanes, workers } from '../model/cluster.ts';
 import { isBetweenNodes, isToUpgrade, workerBatches } from '../model/upgrade.ts';
 import { hostComparisonSteps } from './preflight/compare-hosts.ts';
@@ -129,6 +131,7 @@ const TABLE: readonly Phase[] = [
       firewallCheck(scene),
       ...connectionSteps(scene),
       ...loginChecks(scene),
+      ...addonChecks(scene),
       ...(hasItsPrograms(scene) ? [...kubeletCheckSteps(scene), ...knownFlagsSteps(scene)] : []),
     ],
   },
@@ -573,6 +576,24 @@ const TABLE: readonly Phase[] = [
     ],
   },
   {
+    id: 'addons',
+    title: 'Install add-ons',
+    why: 'Kubernetes itself has no load balancer, no ingress controller and no certificates for applications. Each add-on is installed when the one before it works.',
+    stage: 'seat',
+    on: firstControlPlane,
+    when: 'always',
+    steps: addonSteps,
+  },
+  {
+    id: 'addons-end',
+    title: 'Prepare the control planes for add-ons',
+    why: 'Every control plane can request certificates and update add-ons, so that one of them can fail.',
+    stage: 'nodes',
+    on: controlPlanes,
+    when: 'always',
+    steps: addonHostSteps,
+  },
+  {
     id: 'record',
     title: 'Record the applied configuration',
     why: 'The cluster keeps a copy of the applied cluster.yaml. With it, Landfall stops another operator from undoing your changes with an older file.',
@@ -588,7 +609,7 @@ const TABLE: readonly Phase[] = [
     stage: 'seat',
     on: firstControlPlane,
     when: 'changed',
-    steps: insideTestSteps,
+    steps: (scene) => [...insideTestSteps(scene), ...httpsRouteSteps(scene)],
   },
   {
     id: 'proof-outside',
@@ -597,7 +618,7 @@ const TABLE: readonly Phase[] = [
     stage: 'operator',
     on: firstControlPlane,
     when: 'changed',
-    steps: outsideTestSteps,
+    steps: (scene) => [...outsideTestSteps(scene), ...httpsPageSteps(scene)],
   },
   {
     id: 'proof-policies',

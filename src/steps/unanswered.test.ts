@@ -36,6 +36,7 @@ const MEANT: Readonly<Partial<Record<StepId, string>>> = {
   'preflight/same-data':
     'it looks for an API server of another cluster, and one that does not answer is none',
   'preflight/firewall': 'a host without firewall rules prints none',
+  'preflight/address-pool': 'without an answer it asks the network, which only a lab test may do',
   'prepare/old-rules': 'the same',
   'system/rebooted': 'a host that needs no reboot prints no reason',
   'preflight/apt-sources':

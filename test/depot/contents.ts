@@ -1,4 +1,7 @@
 import { Problem } from '../../src/model/problem.ts';
+import { addonDownloads } from './addons/downloads.ts';
+import { addonImages } from './addons/images.ts';
+import { controllers } from './addons/programs.ts';
 import { crun } from './crun.ts';
 import { debian, debianForHosts } from './debian.ts';
 import { etcdImage } from './etcdImage.ts';
@@ -46,12 +49,22 @@ export interface Contents {
   /** Folders with OCI layouts, which are merged into the registry. */
   readonly images: readonly Recipe[];
   readonly flannel: Recipe;
+  /** Folders with files by host and path. */
+  readonly downloads: readonly Recipe[];
 }
 
 /** Returns all recipes whose files are in the depot. */
 export function partsOf(contents: Contents): readonly Recipe[] {
-  const { suites, kubernetes, crio, containerd, images, flannel } = contents;
-  return [...Object.values(suites).flat(), ...kubernetes, ...crio, ...containerd, ...images, flannel];
+  const { suites, kubernetes, crio, containerd, images, flannel, downloads } = contents;
+  return [
+    ...Object.values(suites).flat(),
+    ...kubernetes,
+    ...crio,
+    ...containerd,
+    ...images,
+    flannel,
+    ...downloads,
+  ];
 }
 
 /**
@@ -62,7 +75,7 @@ export function partsOf(contents: Contents): readonly Recipe[] {
  */
 export function contentsFor(
   versions: readonly string[],
-  more: { readonly containerd?: boolean } = {},
+  more: { readonly containerd?: boolean; readonly addons?: boolean } = {},
 ): Contents {
   const unknown = versions.find((version) => !releases.some(({ kubernetes }) => kubernetes === version));
   if (unknown !== undefined)
@@ -125,7 +138,9 @@ export function contentsFor(
             }),
           ]
         : [],
+    downloads: more.addons === true ? [addonDownloads(one(controllers()))] : [],
     images: [
+      ...(more.addons === true ? [addonImages(shared.debian, one(controllers()))] : []),
       ...chosen.map((release) => kubernetesImages(release, parts(release))),
       pauseImages(common.pause, first),
       agnhostImage(common.agnhost, first),

@@ -90,6 +90,7 @@ const docker = (): Recipe =>
   });
 
 const contents: Contents = {
+  downloads: [],
   releases: [{ kubernetes: '1.36.3', crio: '1.36.1', etcd: '3.6.8', coredns: '1.14.3', criTools: '1.36.0' }],
   suites: {
     bookworm: [part('debian-bookworm', 'chrony', 'libc6'), part('debian-bookworm-hosts', 'fio', 'libc6')],

@@ -1,4 +1,15 @@
-import { chmod, mkdir, mkdtemp, readFile, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  cp,
+  mkdir,
+  mkdtemp,
+  readFile,
+  readlink,
+  rename,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { join } from 'node:path';
 import { folderOf } from './artefacts.ts';
 import { code } from './code.ts';
@@ -131,6 +142,7 @@ async function lay(place: Place, contents: Contents, depot: string, sign: Signer
   const flannel = contents.flannel.id.replace('flannel-', 'v');
   const manifest = `github.com/flannel-io/flannel/releases/download/${flannel}/kube-flannel.yml`;
   await put(join(files(contents.flannel), 'kube-flannel.yml'), join(www, manifest));
+  for (const recipe of contents.downloads) await cp(files(recipe), www, { recursive: true });
   const images = await mergeImages(contents.images.map(files), join(depot, 'registry'));
   await writeFile(join(depot, publicKeyFile), sign.publicKey);
   return {

@@ -6,15 +6,16 @@ import { defaultVersions, fillDepot } from './filling.ts';
 import { printer } from './printer.ts';
 import { duration } from './progress.ts';
 
-// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--verify] [--prune]
+// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--addons] [--verify] [--prune]
 
-const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--verify] [--prune]
+const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--addons] [--verify] [--prune]
 
 Builds Kubernetes and what belongs to it out of published Go modules and Debian packages, and lays the depot out in
 $XDG_CACHE_HOME/landfall/depot/current. What is there already is not built again.
 
   --kubernetes   exact versions, of 1.37.3, 1.36.3, 1.36.1 and 1.35.4 (default ${defaultVersions.join(',')})
   --containerd   containerd too, beside CRI-O
+  --addons       MetalLB, cert-manager, Traefik and an ACME server; needs micromamba
   --verify       compare everything that is there with its checksums first
   --prune        afterwards remove what no present version is made of, and older depots
 `;
@@ -25,6 +26,7 @@ async function main(): Promise<number> {
     options: {
       kubernetes: { type: 'string' },
       containerd: { type: 'boolean' },
+      addons: { type: 'boolean' },
       verify: { type: 'boolean' },
       prune: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
@@ -41,6 +43,7 @@ async function main(): Promise<number> {
     const { folder, index, made } = await fillDepot(
       {
         containerd: values.containerd ?? false,
+        addons: values.addons ?? false,
         verify: values.verify ?? false,
         prune: values.prune ?? false,
         ...(versions === undefined ? {} : { kubernetes: versions }),

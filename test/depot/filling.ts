@@ -22,6 +22,8 @@ export interface FillOptions {
   readonly kubernetes?: readonly string[];
   /** Whether to include containerd, in addition to CRI-O. */
   readonly containerd?: boolean;
+  /** Whether to include the add-ons. */
+  readonly addons?: boolean;
   readonly place?: Place;
   /** Whether to compare all existing files with their checksums first. */
   readonly verify?: boolean;
@@ -36,8 +38,12 @@ export interface Filled {
   readonly made: number;
 }
 
-function contentsOf({ kubernetes = defaultVersions, containerd = false }: FillOptions): Contents {
-  return contentsFor(kubernetes, { containerd });
+function contentsOf({
+  kubernetes = defaultVersions,
+  containerd = false,
+  addons = false,
+}: FillOptions): Contents {
+  return contentsFor(kubernetes, { containerd, addons });
 }
 
 /** Whether a depot with these versions exists. Reads a few small files and starts no programs. */

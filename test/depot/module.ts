@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Problem } from '../../src/model/problem.ts';
 import { exec, execText } from './exec.ts';
+import { writeAll } from './put.ts';
 
 /**
  * A Go module that only pins other modules: what is built, and from which versions.
@@ -23,6 +24,10 @@ export interface GoModule {
   readonly packages: readonly string[];
   /** Source files of other modules that this module's own `main` needs. */
   readonly sources?: readonly Source[];
+  /** Source files of this module: path → text. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** The module's own path. Below the path of another module, it may import the internal packages of that module. */
+  readonly path?: string;
 }
 
 /** Files of a published module. They are copied into this module, because they cannot be built in place. */
@@ -70,6 +75,7 @@ export async function pinnedFolder(pinnedBy: string, module: string): Promise<st
 
 /** Copies a module's own source files into a folder. */
 export async function putSources(module: GoModule, folder: string): Promise<void> {
+  await writeAll(folder, module.files ?? {});
   for (const source of module.sources ?? []) {
     const from = join(await moduleFolder(source.module, source.sum), source.folder);
     const into = join(folder, source.into);
@@ -99,7 +105,12 @@ export async function pin(module: GoModule, folder: string, scratch: string): Pr
   await putSources(module, scratch);
   const go = (argv: readonly string[]): Promise<string> =>
     execText(['go', ...argv], { cwd: scratch, env: goEnv });
-  const lines = [`module landfall.invalid/depot/${module.name}`, '', `go ${module.go}`, ''];
+  const lines = [
+    `module ${module.path ?? `landfall.invalid/depot/${module.name}`}`,
+    '',
+    `go ${module.go}`,
+    '',
+  ];
   if (module.like !== undefined) {
     const like = await moduleFolder(module.like);
     await cp(join(like, 'go.sum'), join(scratch, 'go.sum'));

@@ -12,6 +12,7 @@ import {
   kubernetesModule,
   runcModule,
 } from './gomodules.ts';
+import { addonsModule } from './addons/programs.ts';
 import { modulesFolder, pin } from './module.ts';
 import { networkPoliciesModule } from './networkPolicies.ts';
 import { common, releases } from './release.ts';
@@ -32,6 +33,7 @@ const all = [
   containerdModule(common.containerd),
   flannelModule(common.flannel),
   networkPoliciesModule,
+  addonsModule,
 ];
 const modules = new Map(all.map((module) => [module.name, module]));
 for (const module of modules.values()) {

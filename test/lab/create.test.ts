@@ -23,7 +23,7 @@ import {
   well,
   wellOnHost,
 } from './harness.ts';
-import { DEEPER } from '../thorough.ts';
+import { THOROUGH } from '../thorough.ts';
 import { type Origin, originOf, resetTests, takesAway } from './create/reset.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { differences, snapshot, stamps } from './snapshot.ts';
@@ -289,7 +289,7 @@ test('status --prove tests the cluster, and leaves nothing behind', async () => 
   expect(differences(before, await snapshot(lab, HOST))).toEqual([]);
 });
 
-test.runIf(DEEPER)('the cluster comes back after a reboot, and plan is empty', async () => {
+test.runIf(THOROUGH)('the cluster comes back after a reboot, and plan is empty', async () => {
   const uptime = await onHost('cat /proc/sys/kernel/random/boot_id');
   await reboot(NAME, HOST);
   expect(await onHost('cat /proc/sys/kernel/random/boot_id')).not.toBe(uptime);

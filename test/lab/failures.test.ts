@@ -694,7 +694,7 @@ END
     await well(place, 'apply', '--yes', '--no-proof');
   });
 
-  test.runIf(DEEPER)('an API server hangs during the last check of apply: apply waits for it', async () => {
+  test.runIf(THOROUGH)('an API server hangs during the last check of apply: apply waits for it', async () => {
     await byHand(forget);
     const run = live(place, NAME, 'apply', '--yes', '--no-proof');
     await during(

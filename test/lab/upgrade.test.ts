@@ -1,22 +1,24 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { THOROUGH } from '../thorough.ts';
 import { cleared, landfall, nothingLeft, put, said, well } from './harness.ts';
+import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { BLOCKERS, CONTROL_PLANE_BLOCKERS, plant, plantInControlPlane } from './upgrade-blockers.ts';
-import { filesOf, nodeVersions, type WebCluster, webCluster } from './upgrading.ts';
+import { filesOf, nodeVersions } from './upgrading.ts';
 import { visitor, WEB } from './visitor.ts';
 
-/* One control plane and one worker are upgraded by one minor version, while a web server with a pod on each answers. */
+/* One control plane and one worker are upgraded by one minor version, while a web server with a pod on each answers. Then they get https. */
 
 const NAME = 'test-upgrade';
 
-let cluster: WebCluster;
+let cluster: HttpsCluster;
 
 beforeAll(async () => {
-  cluster = await webCluster(NAME, 1, '1.36');
+  cluster = await httpsCluster(NAME);
 });
 
+afterAll(() => cluster.acme.stop());
 afterAll(() => cleared(NAME, cluster.place));
 
 test('everything that is in the way is listed at once, and nothing is changed', async () => {
@@ -85,5 +87,8 @@ test('a cluster does not go back to an older version, nor to one without support
   expect(filesOf(place)).toEqual(before);
   put(place, 'cluster.yaml', before[0]?.replace('"1.37"', '"1.36"') ?? '');
   const ended = await landfall(place, 'apply', '--yes');
+  put(place, 'cluster.yaml', before[0] ?? '');
   expect([ended.status, ended.stderr]).toEqual([5, expect.stringContaining('cannot go back')]);
 });
+
+describe('https', () => httpsTests(() => cluster));

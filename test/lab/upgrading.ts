@@ -13,12 +13,13 @@ export interface WebCluster {
   readonly kube: (words: string) => Promise<string>;
 }
 
-/** Creates a cluster of one control plane and workers. All its nodes run workloads. */
+/** Creates a cluster of one control plane and workers. All its nodes run workloads. @param prepare runs before the first apply. */
 export async function webCluster(
   name: string,
   workers: number,
   kubernetes: string,
   more = '',
+  prepare: (made: Pick<WebCluster, 'lab' | 'place'>) => Promise<unknown> = () => Promise.resolve(),
 ): Promise<WebCluster> {
   const lab = await freshLab(name, ['cp-0', ...Array.from({ length: workers }, (_, i) => `worker-${i}`)]);
   const place = desk();
@@ -31,6 +32,7 @@ export async function webCluster(
     'cluster.yaml',
     `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}" # by the sea\nlab: ${name}\n${more}nodes:\n${nodes.join('')}`,
   );
+  await prepare({ lab, place });
   await well(place, 'apply', '--yes', '--no-proof');
   const kube = (words: string): Promise<string> =>
     wellOnHost(lab, 'cp-0', `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);

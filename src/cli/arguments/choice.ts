@@ -29,7 +29,8 @@ export async function choiceOf(flags: ChoiceFlags, cluster: Cluster): Promise<Ch
   const choice: Choice = { only: flags.only, nodes: flags.node };
   if (!isPartial(choice)) return choice;
   const { stepsForCluster: listOf } = await import('./steps.ts');
-  const list = listOf(cluster);
+  // Add-ons are removed after their section is gone.
+  const list = listOf({ platform: {}, ...cluster });
   const parts = new Set(
     list.flatMap(({ phase, step }) => [phase.id, step.id, step.id.slice(0, step.id.indexOf('/'))]),
   );

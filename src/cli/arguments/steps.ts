@@ -1,3 +1,5 @@
+import { exposeObjects, exposePhases } from '../../addons/https/expose.ts';
+import { purgePhase } from '../../steps/releases/purge.ts';
 import { ETCD_DEFAULTS } from '../../config/schema/etcd-defaults.ts';
 import { CERTIFICATE_DEFAULTS } from '../../config/schema/certificate-defaults.ts';
 import { HOST_DEFAULTS } from '../../config/schema/host-defaults.ts';
@@ -125,6 +127,15 @@ const WITH_VIRTUAL_IP: Cluster = {
   endpoint: { ...SAMPLE_CLUSTER.endpoint, virtual: { address: '10.0.0.10', routerId: 10 } },
 };
 
+const HTTPS = { domain: 'apps.example.com', email: 'ops@example.com' };
+const SHOP = { host: 'shop.apps.example.com', namespace: 'default', service: 'shop', port: 80 };
+
+/** The sample cluster with a load balancer and https. */
+const WITH_PLATFORM: Cluster = {
+  ...SAMPLE_CLUSTER,
+  platform: { loadBalancer: { addresses: ['10.0.0.240-10.0.0.250'] }, https: HTTPS },
+};
+
 /** Where a phase runs, in words: `every node`. */
 export function placeOf(phase: Phase): string {
   if (phase.stage === 'operator') return 'your own machine';
@@ -209,6 +220,12 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
       })),
     },
   ],
+  ['platform', WITH_PLATFORM],
+  [
+    'platform.loadBalancer: hostNetwork',
+    { ...SAMPLE_CLUSTER, platform: { loadBalancer: 'hostNetwork', https: { domain: 'apps.example.com' } } },
+  ],
+  ['platform.managedBy', { ...SAMPLE_CLUSTER, platform: { managedBy: 'flux' } }],
   ['network.plugin: calico', network({ plugin: 'calico' })],
   ['network.plugin: cilium', network({ plugin: 'cilium', kubeProxy: 'replace' })],
   [
@@ -272,6 +289,20 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
   ['host.time.service: keep', host({ time: { ...SAMPLE_CLUSTER.host.time, service: 'keep' } })],
   ['host.ssh.rootLogin: never', host({ ssh: { ...SAMPLE_CLUSTER.host.ssh, rootLogin: 'never' } })],
 ];
+
+/** The steps of a command that works on a cluster with add-ons. */
+function platformSteps(phases: readonly Phase[]): readonly ListedStep[] {
+  return WITH_PLATFORM.nodes.flatMap((node) => {
+    const scene = {
+      cluster: WITH_PLATFORM,
+      lock: sampleLock(WITH_PLATFORM),
+      node,
+      facts: sampleFacts(node),
+      hosts: {},
+    };
+    return phases.flatMap((phase) => phase.steps(scene).map((step) => ({ phase, step })));
+  });
+}
 
 /** The steps of `node remove`, for a control plane because it has the most steps. */
 function removeSteps(): readonly ListedStep[] {
@@ -391,6 +422,14 @@ export const additionalSteps: () => readonly AdditionalSteps[] = once(() => {
     { choice: 'landfall node remove', steps: removeSteps() },
     { choice: 'landfall node replace', steps: replaceSteps() },
     { choice: 'landfall recover', steps: recoverSteps() },
+    {
+      choice: 'landfall expose',
+      steps: platformSteps(exposePhases(HTTPS, SHOP, exposeObjects(HTTPS, SHOP, 'UID'))),
+    },
+    {
+      choice: 'landfall platform purge',
+      steps: platformSteps([purgePhase('cert-manager', '- Namespace cert-manager')]),
+    },
   ];
 });
 

@@ -8,7 +8,7 @@ import { clusterAddress } from '../../model/member.ts';
 import { planWork } from '../../plan/work.ts';
 import { type RunbookPhase, runbookText } from '../../report/runbook.ts';
 import type { Kind } from '../../report/runbook-variant.ts';
-import { readFacts } from '../../run/survey.ts';
+import { resolveLock, readFacts } from '../../run/survey.ts';
 import type { Phase } from '../../steps/base/phase.ts';
 import { PHASES } from '../../steps/phases.ts';
 import { choiceOf } from '../arguments/choice.ts';
@@ -79,7 +79,7 @@ function realData(context: Context, flags: GlobalFlags, loaded: Loaded): Promise
   return withSite(loaded, (site) =>
     withStatusLine(context, flags, 'checking the hosts', async () => {
       const facts = await readFacts(site);
-      const lock = site.resolve(loaded.cluster, facts, loaded.lock);
+      const lock = await resolveLock(site, facts);
       return { cluster: loaded.cluster, lock, facts };
     }),
   );

@@ -40,7 +40,10 @@ export function editCluster(
   return {
     loaded: {
       ...others,
-      ...besideLock(readCluster(asText(loaded.file, text), undefined, filesBeside(loaded.file)), loaded.held),
+      ...besideLock(
+        readCluster(asText(loaded.file, text), undefined, ...filesBeside(loaded.file)),
+        loaded.held,
+      ),
     },
     text,
   };

@@ -136,7 +136,8 @@ export async function withSite<T>(loaded: Loaded, work: (site: Site) => Promise<
       );
       if (packages instanceof Problem) throw packages;
       const network = resolveNetwork(cluster, facts, held?.network);
-      if (!('field' in network)) return withDefaults({ ...packages, network }, held, facts);
+      const addons = held?.addons === undefined ? {} : { addons: held.addons };
+      if (!('field' in network)) return withDefaults({ ...packages, network, ...addons }, held, facts);
       const { field, ...said } = network;
       throw new Problem({
         code: `network/${field}`,

@@ -22,7 +22,7 @@ export interface Shaped<T> {
 export function checkShape<S extends z.ZodType>(page: Page & { readonly schema: S }): Shaped<z.output<S>> {
   // Each file is checked only once. Compiling the schema first would take longer.
   const parsed = page.schema.safeParse(toValue(page.tree), { jitless: true });
-  const issues = parsed.success ? [] : (parsed.error.issues as readonly z.core.$ZodIssue[]);
+  const issues = parsed.success ? [] : parsed.error.issues.flatMap((issue) => ofChosenForm(page, issue));
   const guesses = unknownKeys(page, issues);
   const misplaced = guesses.flatMap(({ path, elsewhere }) =>
     elsewhere === undefined ? [] : [{ path, field: elsewhere }],
@@ -45,6 +45,17 @@ export function checkShape<S extends z.ZodType>(page: Page & { readonly schema: 
   return parsed.success && problems.length === 0
     ? { data: parsed.data, problems, wrong }
     : { problems, wrong };
+}
+
+/** For a field that is either a section or a word: the issues of the form that the user has written. */
+function ofChosenForm(page: Page, issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
+  const path = issue.path as Path;
+  if (issue.code !== 'invalid_union' || keysAt(page.schema, path).length === 0) return [issue];
+  const [ofSection = [], ofWord = []] = issue.errors;
+  return (treeAt(page.tree, path)?.is === 'scalar' ? ofWord : ofSection).map((one) => ({
+    ...one,
+    path: [...path, ...one.path],
+  }));
 }
 
 /** An unknown key, and the field that was probably meant, in the same section (`here`) or in another one. */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { ENCAPSULATIONS, NETWORK_PLUGINS } from '../../model/cluster.ts';
 import { MIN_POD_MTU, MAX_POD_MTU } from '../../model/pod-path.ts';
+import { CHART_VERSION } from '../schema/format.ts';
 
 const version = z
   .string()
@@ -88,6 +89,17 @@ export const lockFile = z.strictObject({
       description:
         'The network plugin: its release, its encapsulation, the checksums of its files, and its images.',
     }),
+  addons: z
+    .record(
+      z.string(),
+      z.strictObject({
+        source: z.string(),
+        version: z.string().regex(CHART_VERSION).exactOptional(),
+        sha256,
+      }),
+    )
+    .exactOptional()
+    .meta({ description: 'The source, the version and the checksum of each add-on.' }),
   images: z
     .record(
       z.string().regex(REFERENCE),

@@ -18,7 +18,7 @@ function present(name: string, value: string | undefined): readonly (readonly [s
 
 /** The text of a lock file. The same lock always has the same text. */
 export function lockText(lock: Lock): string {
-  const sorted = (record: Readonly<Record<string, string>>) =>
+  const sorted = (record: Readonly<Record<string, unknown>>) =>
     Object.fromEntries(Object.entries(record).toSorted(([a], [b]) => (a < b ? -1 : 1)));
   const content = {
     apiVersion: 'landfall/v1',
@@ -32,6 +32,7 @@ export function lockText(lock: Lock): string {
       files: sorted(lock.network.files),
       images: lock.network.images,
     },
+    addons: lock.addons && sorted(lock.addons),
     images: sorted(lock.images),
   };
   return (

@@ -8,6 +8,7 @@ import { certificates } from './certificates.ts';
 import { firewall } from './firewall.ts';
 import { host } from './host.ts';
 import { proxy, trust } from './outside.ts';
+import { platform } from './platform.ts';
 import { upgrade } from './upgrade.ts';
 import { registries } from './registries.ts';
 import { componentSections } from './components.ts';
@@ -247,6 +248,11 @@ export const clusterFile = z.strictObject({
   firewall: firewall.optional().meta({
     description: 'The firewall on the hosts. `landfall reset` removes it.',
     byDefault: 'no firewall',
+  }),
+  platform: platform.optional().meta({
+    description:
+      'What runs in the cluster besides Kubernetes: a load balancer, https, and your own charts and manifests.',
+    byDefault: 'none',
   }),
   upgrade: upgrade.optional().meta({
     description:

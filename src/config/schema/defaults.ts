@@ -2,6 +2,7 @@ import type { Certificates } from '../../model/certificates.ts';
 import type { Cluster, Host, Node } from '../../model/cluster.ts';
 import { isIPv4 } from '../../model/network.ts';
 import type { Authority } from '../../model/outside.ts';
+import type { UserManifests } from '../../model/platform.ts';
 import type { Firewall } from '../../model/firewall.ts';
 import type { Registries } from '../../model/registries.ts';
 import { SETTING_SECTIONS } from '../../model/settings.ts';
@@ -25,7 +26,11 @@ export function splitEndpoint(address: string): { readonly host: string; readonl
 }
 
 /** Adds the defaults that depend on other fields. The file must have passed every check. */
-export function complete(file: ClusterFile, authorities: readonly Authority[] = []): Cluster {
+export function complete(
+  file: ClusterFile,
+  authorities: readonly Authority[] = [],
+  manifests?: UserManifests,
+): Cluster {
   const { user, port, config, identityFile } = file.ssh;
   return {
     name: file.name,
@@ -43,6 +48,7 @@ export function complete(file: ClusterFile, authorities: readonly Authority[] = 
     ...(file.proxy === undefined ? {} : { proxy: present(file.proxy) }),
     ...(file.firewall === undefined ? {} : { firewall: completeFirewall(file.firewall) }),
     ...(file.upgrade === undefined ? {} : { upgrade: present(file.upgrade) }),
+    ...(file.platform === undefined ? {} : { platform: present({ ...file.platform, manifests }) }),
     ssh: {
       ...(user === undefined ? {} : { user }),
       ...(port === undefined ? {} : { port }),

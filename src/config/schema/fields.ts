@@ -61,13 +61,18 @@ export function keysAt(schema: z.core.$ZodType, path: Path): readonly string[] {
   return inner instanceof z.ZodObject ? Object.keys(inner.shape) : [];
 }
 
-/** A schema without `optional` and `default` around it. */
+/** A schema without `optional` and `default` around it. Of a choice between a section and a word, the section. */
 export function bare(schema: z.core.$ZodType): z.core.$ZodType {
   let here = schema;
-  while (here instanceof z.ZodOptional || here instanceof z.ZodDefault || here instanceof z.ZodPrefault) {
+  while (
+    here instanceof z.ZodOptional ||
+    here instanceof z.ZodExactOptional ||
+    here instanceof z.ZodDefault ||
+    here instanceof z.ZodPrefault
+  ) {
     here = here.def.innerType;
   }
-  return here;
+  return (here instanceof z.ZodUnion && here.options.find((one) => one instanceof z.ZodObject)) || here;
 }
 
 /** A path as text: `nodes[0].address`. The path of the whole document is `the file`. */

@@ -106,3 +106,6 @@ export const SOURCE = new RegExp(`^(nodes|pods)$|${SUBNET.source}`);
 
 /** An environment variable. */
 export const VARIABLE = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
+
+/** An exact version of a Helm chart. */
+export const CHART_VERSION = /^v?\d{1,9}\.\d{1,9}\.\d{1,9}([-+][\w.+-]{1,64})?$/;

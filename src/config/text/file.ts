@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { home } from '../../files/places.ts';
 import { Problem, type ProblemParts } from '../../model/problem.ts';
@@ -96,6 +96,24 @@ function quoted(path: string): string {
 export function pathFrom(clusterFile: string, path: string): string {
   if (path === '~' || path.startsWith('~/')) return join(home(process.env), path.slice(1));
   return isAbsolute(path) ? path : resolve(clusterFile === '-' ? '.' : dirname(clusterFile), path);
+}
+
+/**
+ * The YAML and JSON files in a folder and below it, sorted, without hidden ones. For anything but a folder, the path itself.
+ * @throws Problem `file/…` (exit code 2) if a folder cannot be read.
+ */
+export function documentsAt(clusterFile: string, path: string): readonly string[] {
+  const below = (folder: string): readonly string[] =>
+    readdirSync(pathFrom(clusterFile, folder), { withFileTypes: true }).flatMap((entry) => {
+      if (entry.name.startsWith('.')) return [];
+      const found = join(folder, entry.name);
+      return entry.isDirectory() ? below(found) : /\.(ya?ml|json)$/i.test(found) ? [found] : [];
+    });
+  try {
+    return statSync(pathFrom(clusterFile, path)).isDirectory() ? below(path).toSorted() : [path];
+  } catch (error) {
+    throw unreadable(path, error as NodeJS.ErrnoException);
+  }
 }
 
 /** The lock file for a cluster file: landfall.lock for cluster.yaml, `x.landfall.lock` for `x.yaml`. */

@@ -31,7 +31,7 @@ export function dnsAnswer(query: Buffer, names: ReadonlyMap<string, string>): Bu
   if (asked === undefined || asked.end + 4 > query.length) return undefined;
   const question = query.subarray(12, asked.end + 4);
   const opcode = ((query[2] ?? 0) >> 3) & 15;
-  const address = names.get(asked.name);
+  const address = names.get(asked.name) ?? addressInName(asked.name);
   const isAddress =
     query.readUInt16BE(asked.end) === TYPE_A && query.readUInt16BE(asked.end + 2) === CLASS_IN;
   const records = address !== undefined && isAddress && opcode === 0 ? [addressRecord(address)] : [];
@@ -44,6 +44,11 @@ export function dnsAnswer(query: Buffer, names: ReadonlyMap<string, string>): Bu
   head.writeUInt16BE(1, 4);
   head.writeUInt16BE(records.length, 6);
   return Buffer.concat([head, question, ...records]);
+}
+
+/** The address that a name spells: `shop.10-77-1-240.test` leads to 10.77.1.240. So every address of a lab has a domain. */
+function addressInName(name: string): string | undefined {
+  return /(?:^|\.)(10(?:-\d{1,3}){3})\.test$/.exec(name)?.[1]?.replaceAll('-', '.');
 }
 
 /** An address record for the name in the question (a pointer to offset 12), valid for a minute. */

@@ -2,6 +2,7 @@ import { controlPlanes, type Cluster } from '../../model/cluster.ts';
 import type { Allowance, Firewall } from '../../model/firewall.ts';
 import type { Lock } from '../../model/lock.ts';
 import { parseCidr } from '../../model/network.ts';
+import { addressPool } from '../../model/platform.ts';
 import { settingsOf } from '../../model/settings.ts';
 import { TABLE } from './firewall-state.ts';
 import { apiPort, nodeAddress } from '../base/node.ts';
@@ -122,6 +123,13 @@ function controlPlaneRules({ cluster, node }: Scene, { admins }: Firewall): read
   ];
 }
 
+/** Rules for add-ons in the network of the host. Requests to an address of MetalLB are forwarded, so they need none. */
+function platformRules({ platform }: Cluster): readonly string[] {
+  if (addressPool(platform).length > 0)
+    return [rule('ip saddr @nodes meta l4proto { tcp, udp } th dport 7946', 'MetalLB, from nodes')];
+  return platform?.https === undefined ? [] : [rule('tcp dport { 80, 443 }', 'Traefik')];
+}
+
 /** The rules of the input chain. The first one that matches a packet decides. */
 function inputRules(scene: Scene, firewall: Firewall): readonly string[] {
   const { cluster, lock } = scene;
@@ -143,6 +151,7 @@ function inputRules(scene: Scene, firewall: Firewall): readonly string[] {
     ...pluginPorts(cluster, lock).map(({ protocol, port, what }) =>
       rule(`ip saddr @nodes ${protocol} dport ${port}`, `${what}, from nodes`),
     ),
+    ...platformRules(cluster),
     rule('meta l4proto { tcp, udp } th dport 30000-32767', 'NodePorts'),
     'jump rest',
   ];

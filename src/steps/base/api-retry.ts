@@ -38,7 +38,7 @@ export function withApiRetry(step: Step): Step {
   if (step.make === undefined || !(step.probes ?? []).some(asksApi)) return step;
   return {
     ...step,
-    ...(step.disturbs === undefined ? { again: API_TIMEOUT_PATTERN } : {}),
+    ...(step.disturbs === undefined ? { again: step.again ?? API_TIMEOUT_PATTERN } : {}),
     ...(step.within === undefined ? { within: PATIENCE, awaits: 'the API server' } : {}),
   };
 }

@@ -266,3 +266,6 @@ export const SETTINGS = [
   'net.ipv4.fib_multipath_use_neigh',
   'kernel.timer_migration',
 ] as const;
+
+/** The downloads of the add-ons on a control plane, each named by its checksum. */
+export const ADDON_FILES = '/opt/landfall-addons';

@@ -101,3 +101,6 @@ export interface Step {
   readonly long?: boolean;
   readonly clues?: readonly Clue[];
 }
+
+/** The `want` of a step whose `read` prints a diff itself. Each line of that diff begins with `+`, `-`, `~`, `!` or a space. */
+export const NO_DIFF = 'no changes';

@@ -1,3 +1,4 @@
+import { DISPOSABLE } from '../../model/platform.ts';
 import { upgradePolicy } from '../../model/upgrade.ts';
 import { type Shell, sh } from '../../shell/sh.ts';
 import { API_CLUES } from '../base/clues.ts';
@@ -24,7 +25,9 @@ function movable(scene: Scene): Shell {
     '{.status.phase}',
     owner,
     '{.metadata.annotations.kubernetes\\.io/config\\.mirror}',
-    upgradePolicy(scene.cluster).emptyDir === 'keep' ? '{.spec.volumes[?(@.emptyDir)].name}' : '',
+    upgradePolicy(scene.cluster).emptyDir === 'keep'
+      ? `{.metadata.labels.${DISPOSABLE}}:{.spec.volumes[?(@.emptyDir)].name}`
+      : '',
     OWNER_FIELD,
     TOLERATIONS,
   ];
@@ -34,7 +37,7 @@ function movable(scene: Scene): Shell {
   return sh`
     list=$(${list}) && printf '%s\n' "$list" |
       awk -F '|' '${OWNER_OF}
-        $2 != "Succeeded" && $2 != "Failed" && $3 != "" && $3 != "DaemonSet" && $4 == "" && $5 == "" && !(${TOLERATES_CORDON}) { print $1, owner($6) }'`;
+        $2 != "Succeeded" && $2 != "Failed" && $3 != "" && $3 != "DaemonSet" && $4 == "" && $5 ~ /^$|^true:|:$/ && !(${TOLERATES_CORDON}) { print $1, owner($6) }'`;
 }
 
 const LONGER = 'or raise upgrade.drainTimeout in cluster.yaml';

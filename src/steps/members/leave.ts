@@ -1,3 +1,4 @@
+import { DISPOSABLE } from '../../model/platform.ts';
 import type { BlockingConcern } from '../../model/drain.ts';
 import { sh } from '../../shell/sh.ts';
 import { API_CLUES } from '../base/clues.ts';
@@ -86,6 +87,7 @@ function drained(scene: Scene, { name, despite, limit }: NodeRemoval): Step {
     ...(despite.includes('unmanaged') ? ['--force'] : []),
     ...(despite.includes('budget') ? ['--disable-eviction'] : []),
   ];
+  const drain = sh`${kubectl(scene, limit + 30)} drain ${name} --ignore-daemonsets --timeout=${`${limit}s`} --skip-wait-for-delete-timeout=60 ${flags}`;
   return {
     id: 'leave/drained',
     title: `Move the pods of ${name} to other nodes`,
@@ -109,7 +111,8 @@ function drained(scene: Scene, { name, despite, limit }: NodeRemoval): Step {
       esac`,
     want: 'no pods to move',
     make: sh`
-      ${kubectl(scene, limit + 30)} drain ${name} --ignore-daemonsets --timeout=${`${limit}s`} --skip-wait-for-delete-timeout=60 ${flags}`,
+      ${drain} --pod-selector ${`${DISPOSABLE}=true`} --delete-emptydir-data
+      ${drain}`,
     clues: DRAIN_CLUES,
   };
 }

@@ -13,7 +13,8 @@ export interface PinnedFile {
   readonly path: string;
 }
 
-const SUM_CLUES: readonly Clue[] = [
+/** Why a download has another checksum than expected. */
+export const SUM_CLUES: readonly Clue[] = [
   {
     match: /^the downloaded file has the checksum /,
     means:

@@ -45,13 +45,13 @@ export function rolledOut(scene: Scene, { what, label, ...about }: RolledOut): S
 const LOGS = 4;
 
 /** In awk: the pods whose logs are read. Pods of users may stop for reasons of their own. */
-const OWN = sh`/^(kube-system|kube-flannel|calico-system|tigera-operator)[/]/`;
+const OWN = sh`/^(kube-system|kube-flannel|calico-system|tigera-operator|metallb-system|cert-manager|traefik)[/]/`;
 
 /**
  * Why pods are not ready: lines `namespace/app|words`. The logs of stopped containers come first, then the message of the scheduler or the
  * runtime for each pod, or its last warning event. Prints nothing when there is no reason to report.
  */
-function hindrancesProbe(scene: Scene): Probe {
+export function hindrancesProbe(scene: Scene): Probe {
   const waiting = (of: string): string =>
     `{range .status.${of}[*]}{.state.waiting.reason} {.state.waiting.message} {end}`;
   const ended = (of: string): string =>

@@ -12,6 +12,7 @@ import type { Clue } from '../base/step.ts';
 import { kubernetesRepository } from '../host/packages.ts';
 import {
   BEFORE_UPGRADE,
+  ADDON_FILES,
   ENDPOINT_FILES,
   FILES,
   FIREWALL_STATE,
@@ -93,6 +94,7 @@ const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
     if grep -qxF ${DEFAULTS_MARK} ${FILES.kubeadm}; then echo 'defaults 2'; fi
     ${keyNames} | sed 's/^/key /'`,
   plugin_files: sh`sha256sum ${UPSTREAM}/*.yaml`,
+  addons: sh`if [ -d ${ADDON_FILES} ]; then echo yes; fi`,
   keepalived: sh`if [ -e ${ENDPOINT_FILES.keepalived} ]; then echo yes; fi`,
   firewall: sh`for path in ${OPTIONAL_FILES.firewall} ${`${FIREWALL_STATE}/armed`}; do if [ -e "$path" ]; then echo yes; break; fi; done`,
   ssh: sh`
@@ -310,6 +312,7 @@ export function parseFacts(output: string): Facts {
     ...runtimes(text('runtimes')),
     ...(text('plugin_files') === '' ? {} : { pluginFiles: pairs(text('plugin_files')).map(([sum]) => sum) }),
     ...settings(text('settings')),
+    ...(text('addons') === 'yes' ? { addons: true as const } : {}),
     ...(text('keepalived') === 'yes' ? { keepalived: true as const } : {}),
     ...(text('firewall') === 'yes' ? { firewall: true as const } : {}),
     ...availability(facts, osFamilyOf({ os: os('ID') })),

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { THOROUGH } from '../../thorough.ts';
 import { breakLab } from '../../../src/lab/break.ts';
 import { PLANES, SPARE, type Site } from '../../gameday/site.ts';
 import { ETCDCTL } from '../etcd.ts';
@@ -150,21 +151,24 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
       await nothingLeft(place());
     });
 
-    test('node replace works for a running one: it leaves with its data, and joins again', async () => {
-      const peer = (await wellOnHost(lab(), 'cp-1', MEMBERS))
-        .split('\n')
-        .filter((line) => line.startsWith('cp-2'));
-      const authority = await wellOnHost(lab(), 'cp-1', 'sha256sum </etc/kubernetes/pki/ca.crt');
-      const key = 'sha256sum </etc/kubernetes/pki/etcd/peer.key';
-      const old = await wellOnHost(lab(), 'cp-2', key);
-      const ended = await landfall(place(), 'node', 'replace', 'cp-2', '--yes', 'cp-2');
-      expect(ended.status, said(ended)).toBe(0);
-      expect(ended.stderr).toContain('without cp-2: 2 voting members, 2 healthy, 2 needed for a quorum');
-      expect(await wellOnHost(lab(), 'cp-1', MEMBERS)).toContain(peer[0]);
-      expect(await wellOnHost(lab(), 'cp-2', 'sha256sum </etc/kubernetes/pki/ca.crt')).toBe(authority);
-      expect(await wellOnHost(lab(), 'cp-2', key)).not.toBe(old);
-      await nothingLeft(place());
-    });
+    test.runIf(THOROUGH)(
+      'node replace works for a running one: it leaves with its data, and joins again',
+      async () => {
+        const peer = (await wellOnHost(lab(), 'cp-1', MEMBERS))
+          .split('\n')
+          .filter((line) => line.startsWith('cp-2'));
+        const authority = await wellOnHost(lab(), 'cp-1', 'sha256sum </etc/kubernetes/pki/ca.crt');
+        const key = 'sha256sum </etc/kubernetes/pki/etcd/peer.key';
+        const old = await wellOnHost(lab(), 'cp-2', key);
+        const ended = await landfall(place(), 'node', 'replace', 'cp-2', '--yes', 'cp-2');
+        expect(ended.status, said(ended)).toBe(0);
+        expect(ended.stderr).toContain('without cp-2: 2 voting members, 2 healthy, 2 needed for a quorum');
+        expect(await wellOnHost(lab(), 'cp-1', MEMBERS)).toContain(peer[0]);
+        expect(await wellOnHost(lab(), 'cp-2', 'sha256sum </etc/kubernetes/pki/ca.crt')).toBe(authority);
+        expect(await wellOnHost(lab(), 'cp-2', key)).not.toBe(old);
+        await nothingLeft(place());
+      },
+    );
 
     test('node remove turns three control planes into one', async () => {
       const words = ['node', 'remove', 'cp-1', 'cp-2', '--yes', 'cp-1', '--yes', 'cp-2'];

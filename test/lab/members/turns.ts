@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
+import { THOROUGH } from '../../thorough.ts';
 import { namespacePath, namesOf } from '../../../src/lab/names.ts';
 import { PLANES, type Site } from '../../gameday/site.ts';
 import { events, nothingLeft, openSteps, well, wellOnHost } from '../harness.ts';
@@ -41,42 +42,51 @@ export function turnsTests(site: () => Site): void {
   const lab = () => site().lab;
   const place = () => site().place;
 
-  test('all control planes need a reboot: apply drains, reboots and uncordons one at a time', async () => {
-    for (const host of PLANES)
-      await wellOnHost(lab(), host, 'echo landfall-test >/run/reboot-required.pkgs; : >/run/reboot-required');
-    const boots = (): Promise<readonly string[]> =>
-      Promise.all(PLANES.map((host) => wellOnHost(lab(), host, 'cat /proc/sys/kernel/random/boot_id')));
-    const before = await boots();
-    expect(await openSteps(place())).toEqual(
-      PLANES.flatMap((host) => [`${host} system/emptied`, `${host} system/rebooted`]),
-    );
+  test.runIf(THOROUGH)(
+    'all control planes need a reboot: apply drains, reboots and uncordons one at a time',
+    async () => {
+      for (const host of PLANES)
+        await wellOnHost(
+          lab(),
+          host,
+          'echo landfall-test >/run/reboot-required.pkgs; : >/run/reboot-required',
+        );
+      const boots = (): Promise<readonly string[]> =>
+        Promise.all(PLANES.map((host) => wellOnHost(lab(), host, 'cat /proc/sys/kernel/random/boot_id')));
+      const before = await boots();
+      expect(await openSteps(place())).toEqual(
+        PLANES.flatMap((host) => [`${host} system/emptied`, `${host} system/rebooted`]),
+      );
 
-    const stop = watch(site());
-    const ended = await well(place(), 'apply', '--yes', '--no-proof', '--json');
-    const silent = await stop();
+      const stop = watch(site());
+      const ended = await well(place(), 'apply', '--yes', '--no-proof', '--json');
+      const silent = await stop();
 
-    const after = await boots();
-    expect(after.filter((boot, i) => boot !== before[i])).toHaveLength(3);
-    // Only one control plane is silent at a time, except for the moment in which etcd elects another leader. The virtual IP also needs a
-    // moment to move.
-    const planes = silent.map((line) => line.split(' ').filter((one) => one.startsWith('cp-')));
-    const together = planes.map((down) => (down.length > 1 ? 'x' : ' ')).join('');
-    expect(Math.max(...together.split(' ').map((looks) => looks.length)), silent.join('\n')).toBeLessThan(5);
-    expect(new Set(planes.flat())).toEqual(new Set(PLANES));
-    expect(silent.filter((line) => line.includes('shared')).length).toBeLessThan(silent.length / 5);
-    const rebooted = events(ended).flatMap((one) =>
-      one.is === 'step' && one.state === 'made' && one.step === 'system/rebooted' ? [one.host] : [],
-    );
-    expect(rebooted).toEqual(PLANES);
-    expect(
-      await wellOnHost(
-        lab(),
-        'cp-0',
-        `kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o 'jsonpath={.items[*].spec.unschedulable}'`,
-      ),
-    ).toBe('');
-    await nothingLeft(place());
-  });
+      const after = await boots();
+      expect(after.filter((boot, i) => boot !== before[i])).toHaveLength(3);
+      // Only one control plane is silent at a time, except for the moment in which etcd elects another leader. The virtual IP also needs a
+      // moment to move.
+      const planes = silent.map((line) => line.split(' ').filter((one) => one.startsWith('cp-')));
+      const together = planes.map((down) => (down.length > 1 ? 'x' : ' ')).join('');
+      expect(Math.max(...together.split(' ').map((looks) => looks.length)), silent.join('\n')).toBeLessThan(
+        5,
+      );
+      expect(new Set(planes.flat())).toEqual(new Set(PLANES));
+      expect(silent.filter((line) => line.includes('shared')).length).toBeLessThan(silent.length / 5);
+      const rebooted = events(ended).flatMap((one) =>
+        one.is === 'step' && one.state === 'made' && one.step === 'system/rebooted' ? [one.host] : [],
+      );
+      expect(rebooted).toEqual(PLANES);
+      expect(
+        await wellOnHost(
+          lab(),
+          'cp-0',
+          `kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o 'jsonpath={.items[*].spec.unschedulable}'`,
+        ),
+      ).toBe('');
+      await nothingLeft(place());
+    },
+  );
 
   test('all control planes need a restart of a service: apply restarts none while another control plane is down', async () => {
     await wellOnHost(lab(), 'cp-2', 'mv /etc/kubernetes/manifests/kube-apiserver.yaml /root/');

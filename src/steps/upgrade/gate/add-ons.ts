@@ -1,7 +1,9 @@
-import { sh } from '../../../shell/sh.ts';
+import { ADDON_NAMES, isHandedOver } from '../../../model/platform.ts';
+import { type Shell, sh } from '../../../shell/sh.ts';
 import { kubectl } from '../../base/node.ts';
 import type { Scene } from '../../base/phase.ts';
 import type { Step } from '../../base/step.ts';
+import { RELEASE_LABEL } from '../../releases/release.ts';
 import { clusterCheck, finalMinor } from './list-check.ts';
 
 /**
@@ -21,6 +23,13 @@ const NETWORK_PLUGINS: typeof ADD_ONS = [
   ['calico/node', '3.32', 36],
   ['cilium/cilium', '1.20', 36],
 ];
+
+/** Flags of kubectl for all workloads, except the add-ons whose version Landfall chooses. */
+function selection({ cluster: { platform } }: Scene): Shell {
+  if (platform === undefined || isHandedOver(platform)) return sh`-A`;
+  const own = ADDON_NAMES.filter((name) => platform.addons?.[name]?.version === undefined);
+  return sh`-A -l ${`${RELEASE_LABEL} notin (${own.join(',')})`}`;
+}
 
 /** The known add-ons in the cluster support the new version. */
 export function addOns(scene: Scene): Step {
@@ -49,7 +58,7 @@ export function addOns(scene: Scene): Step {
     {
       name: 'old_add_ons',
       run: sh`
-        list=$(${kubectl(scene)} get deployments,daemonsets -A -o jsonpath=${path}) || exit 1
+        list=$(${kubectl(scene)} get deployments,daemonsets ${selection(scene)} -o jsonpath=${path}) || exit 1
         printf '%s\n' "$list" | awk -v old=${tooOld.join(' ')} '
           function number(version,   v) { sub(/^v/, "", version); return split(version, v, ".") < 2 ? 1e9 : v[1] * 1000 + v[2] }
           BEGIN { n = split(old, all, " ") }

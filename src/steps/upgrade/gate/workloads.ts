@@ -1,3 +1,4 @@
+import { DISPOSABLE } from '../../../model/platform.ts';
 import { upgradePolicy } from '../../../model/upgrade.ts';
 import { sh } from '../../../shell/sh.ts';
 import { kubectl } from '../../base/node.ts';
@@ -97,7 +98,7 @@ export function interruptions(scene: Scene): Step {
     {
       name: 'interrupted',
       run: sh`
-        list=$(${kubectl(scene, 120)} get pods -A --field-selector 'status.phase!=Succeeded,status.phase!=Failed' -o jsonpath=${path}) || exit 1
+        list=$(${kubectl(scene, 120)} get pods -A -l ${`${DISPOSABLE}!=true`} --field-selector 'status.phase!=Succeeded,status.phase!=Failed' -o jsonpath=${path}) || exit 1
         printf '%s\n' "$list" | awk -F '|' -v allowed=${[...OWN, ...mayInterrupt].join(' ')} -v emptyDir=${emptyDir} '${OWNER_OF}
           BEGIN { n = split(allowed, each, " "); for (i = 1; i <= n; i++) may[each[i]] = 1 }
           NF < 3 || $2 != "" { next }

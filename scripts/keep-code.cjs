@@ -21,7 +21,7 @@ function next() {
 process.on('beforeExit', () => commands.length > 0 && setImmediate(next));
 process.on('exit', () => {
   setFlagsFromString('--flush-bytecode'); // V8 saves this flag with the code, and refuses the code under another one.
-  writeFileSync(resolve(dir, 'landfall.js.code'), program.script.createCachedData());
+  writeFileSync(program.codeFile, program.script.createCachedData());
   process.exitCode = 0; // The commands may fail: the example has no host.
 });
 next();

@@ -9,9 +9,12 @@ const { pathToFileURL } = require('node:url');
 const { Script } = require('node:vm');
 
 const filename = join(__dirname, 'landfall.js');
+// Loading the code of all commands takes about 10 milliseconds. So help texts have their own file.
+const isHelp = process.argv.some((word) => /^(-h|--help|--version)$/.test(word));
+const codeFile = `${filename}${isHelp ? '.help' : ''}.code`;
 let cachedData;
 try {
-  cachedData = readFileSync(`${filename}.code`);
+  cachedData = readFileSync(codeFile);
 } catch {
   // The build was interrupted. The command starts without the code.
 }
@@ -22,4 +25,4 @@ const run = () => script.runInThisContext()(require, pathToFileURL(filename).hre
 // Without this, Node frees its memory piece by piece at the end.
 if (require.main === module) process.once('beforeExit', () => process.exit());
 run();
-module.exports = { script, run };
+module.exports = { script, run, codeFile };

@@ -13,11 +13,12 @@ const BY_LENGTH = [
   'upgrade-planes',
   'upgrade-faults',
   'upgrade-workers',
-  'upgrade',
   'break-cluster',
   'join',
   'create',
   'failures',
+  // Later than its length suggests: beside the five hosts of `members`, its two would leave too little for a third lab.
+  'upgrade',
   'node-truth',
   'half-done',
   'break-host',

@@ -228,6 +228,11 @@ describe('add-ons, with a stand-in for the chart of Traefik', () => {
     expect(await names('-n traefik deployments,gateways')).toEqual(['traefik', 'public']);
   });
 
+  test('the emptyDir volume of Traefik does not stop node remove', async () => {
+    await well(cluster.place, 'node', 'remove', 'worker-0', '--yes', 'worker-0');
+    await awaitPage(cluster, `web.${https.domain}`, addressIn(cluster.lab, 240));
+  });
+
   test('reset removes the timer and the downloads', async () => {
     await well(cluster.place, 'reset', '--cluster', cluster.lab.name, '--yes');
     expect(

@@ -6,7 +6,7 @@ import { PHASES } from '../../src/steps/phases.ts';
 import { DEEPER } from '../thorough.ts';
 import { breaking, type Way } from './breaking.ts';
 import { BREAKS } from './breaks.ts';
-import { cleared, clusterYaml, type Desk, desk, freshLab, put, well } from './harness.ts';
+import { cleared, clusterYaml, type Desk, desk, freshLab, nothingLeft, put, well } from './harness.ts';
 
 /** The host of {@link oneBroken}. */
 export const HOST = 'cp-0';
@@ -67,12 +67,11 @@ export function oneBroken(
     describe('a running cluster', () => {
       test('is created', async () => {
         await well(place, 'apply', '--yes', '--no-proof');
-        expect(await bench.forecasts()).toEqual({});
+        await nothingLeft(place);
       });
 
       bench.mending(...ways);
 
-      // `npm test` only reboots the host of create.test.ts.
       test.runIf(DEEPER)('needs no change after a reboot', async () => {
         await reboot(name, HOST);
         await bench.settled();

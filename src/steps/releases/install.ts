@@ -137,7 +137,7 @@ export function installStep(scene: Scene, release: Release): Step {
         ${compared}
         ${applyChanges(release)}
       )`,
-    within: 90,
+    within: 180,
     awaits: 'the API server and its webhooks',
     again: `${API_TIMEOUT_PATTERN}|failed calling webhook|accessor error`,
     clues: [...clues, ...installClues(name), ...DOWNLOAD_CLUES, ...API_CLUES],

@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 
 	"github.com/spf13/pflag"
+	core "k8s.io/api/core/v1"
 	extensions "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	defaults "github.com/cert-manager/cert-manager/internal/apis/config/controller/v1alpha1"
 	"github.com/cert-manager/cert-manager/internal/webhook"
@@ -84,7 +86,9 @@ func runInjector(ctx context.Context) {
 	check(extensions.AddToScheme(scheme.Scheme))
 	config := ctrl.GetConfigOrDie()
 	config.UserAgent = "cert-manager-cainjector" // The name of its field manager.
-	manager := must(ctrl.NewManager(config, ctrl.Options{}))
+	// The injector learns of a new Secret from another watch. A cache could miss it then, and nothing would try again.
+	uncached := client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&core.Secret{}}}}
+	manager := must(ctrl.NewManager(config, ctrl.Options{Client: uncached}))
 	kinds := map[string]bool{cainjector.MutatingWebhookConfigurationName: true, cainjector.ValidatingWebhookConfigurationName: true}
 	check(cainjector.RegisterAllInjectors(ctx, manager, cainjector.SetupOptions{EnabledReconcilersFor: kinds}))
 	check(manager.Start(ctx))

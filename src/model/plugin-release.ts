@@ -56,8 +56,8 @@ export function ciliumChart(version: string): string {
 export const HELM_VERSION = '3.21.3';
 
 /** The URL of the Helm archive. @param architecture the name from dpkg, which is the same in Go for amd64 and arm64. */
-export function helmArchive(architecture: string): string {
-  return `https://get.helm.sh/helm-v${HELM_VERSION}-linux-${architecture}.tar.gz`;
+export function helmArchive(architecture: string, version: string = HELM_VERSION): string {
+  return `https://get.helm.sh/helm-v${version}-linux-${architecture}.tar.gz`;
 }
 
 const CALICO_3_32 = '3.32.1';

@@ -17,6 +17,9 @@ export type KubernetesObject = {
 /** What to apply: objects defined by Landfall, an upstream file on the host, or the output of shell. */
 export type Manifest = readonly KubernetesObject[] | { readonly file: string } | { readonly printed: Shell };
 
+/** The flags with which kubectl applies and compares Landfall's objects. */
+export const SERVER_SIDE = sh`--server-side --field-manager=landfall --force-conflicts`;
+
 /** Passes a manifest to a command of kubectl. */
 function feeding(manifest: Manifest): (command: Shell) => Shell {
   if ('printed' in manifest) return (command) => sh`${manifest.printed} | ${command} -f -`;
@@ -46,7 +49,6 @@ export function manifest(
   { ask, ready }: { readonly ask: Shell; readonly ready: Probe },
   what: Manifest,
 ): Step {
-  const how = sh`--server-side --field-manager=landfall --force-conflicts`;
   const feed = feeding(what);
   const compare = 'length' in what ? 'diff -N -U1' : 'diff -N -q';
   return {
@@ -56,7 +58,7 @@ export function manifest(
     read: sh`
       said=
       if [ "$(probe ${ready.name})" = ok ]; then
-        said=$(${feed(sh`KUBECTL_EXTERNAL_DIFF=${compare} ${ask} diff ${how}`)}
+        said=$(${feed(sh`KUBECTL_EXTERNAL_DIFF=${compare} ${ask} diff ${SERVER_SIDE}`)}
         echo "status $?")
       fi
       case $said in
@@ -65,6 +67,6 @@ export function manifest(
         *) echo 'missing, or the API server does not answer' ;;
       esac`,
     want: 'matches',
-    make: feed(sh`${ask} apply ${how}`),
+    make: feed(sh`${ask} apply ${SERVER_SIDE}`),
   };
 }

@@ -1,4 +1,5 @@
 import type { Lock } from '../../model/lock.ts';
+import { helmArchive } from '../../model/plugin-release.ts';
 import { lines, type Shell, sh } from '../../shell/sh.ts';
 import type { Scene } from '../base/phase.ts';
 import { ADDON_FILES } from '../base/places.ts';
@@ -24,7 +25,7 @@ export function helmDownload(lock: Lock, architecture: string): Download {
   const version = lock.addons?.[name]?.version ?? HELM_VERSION;
   return {
     name,
-    source: { is: 'file', version, url: `https://get.helm.sh/helm-v${version}-linux-${architecture}.tar.gz` },
+    source: { is: 'file', version, url: helmArchive(architecture, version) },
   };
 }
 

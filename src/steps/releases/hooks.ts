@@ -4,7 +4,7 @@ import { sh } from '../../shell/sh.ts';
 const LIMIT = 300;
 
 /**
- * Defines `hooks EVENT`, which runs the hooks of a chart as Helm does: by weight, each one created anew, and each Job or Pod to its end.
+ * Defines `hooks EVENT`, which runs the hooks of a chart in the order of their weights. It replaces each Job or Pod, and waits for it.
  * Hooks that ask for it are deleted after all have succeeded. It needs the functions and the rows of `install.ts`.
  */
 export const HOOK_FUNCTION = sh`

@@ -4,6 +4,7 @@ import { API_CLUES } from '../base/clues.ts';
 import type { Scene } from '../base/phase.ts';
 import { ADDON_FILES } from '../base/places.ts';
 import { NO_DIFF, type Step } from '../base/step.ts';
+import { SERVER_SIDE } from '../kinds/manifest.ts';
 import { installClues } from './clues.ts';
 import { DOWNLOAD_CLUES } from './download.ts';
 import { HOOK_FUNCTION } from './hooks.ts';
@@ -18,8 +19,6 @@ import {
 } from './objects.ts';
 import { installId, RELEASE_LABEL, type Release } from './release.ts';
 import { AS_JSON, renderRows } from './render.ts';
-
-const SERVER_SIDE = sh`--server-side --field-manager=landfall --force-conflicts`;
 
 /** The release of a namespace that was only created for a chart. Any release may take it over. */
 const SHARED = 'shared';
@@ -115,7 +114,7 @@ function applyChanges({ name, namespace, podSecurity, source }: Release): Shell 
 
 /** The objects of a release are in the cluster, and those that it no longer has are not. */
 export function installStep(scene: Scene, release: Release): Step {
-  const { name, title, why, see, clues = [] } = release;
+  const { name, title, why, see } = release;
   const compared = compare(scene, release);
   return {
     id: installId(name),
@@ -140,6 +139,6 @@ export function installStep(scene: Scene, release: Release): Step {
     within: 180,
     awaits: 'the API server and its webhooks',
     again: `${API_TIMEOUT_PATTERN}|failed calling webhook|accessor error`,
-    clues: [...clues, ...installClues(name), ...DOWNLOAD_CLUES, ...API_CLUES],
+    clues: [...installClues(name), ...DOWNLOAD_CLUES, ...API_CLUES],
   };
 }

@@ -1,5 +1,5 @@
 import type { UpstreamFields } from '../../model/settings.ts';
-import type { Clue, StepId } from '../base/step.ts';
+import type { StepId } from '../base/step.ts';
 import type { KubernetesObject } from '../kinds/manifest.ts';
 
 /** A Helm chart with its values. */
@@ -31,7 +31,6 @@ export interface Release {
   /** The Pod Security Standard of the namespace. With it, the namespace is part of the release. */
   readonly podSecurity?: 'restricted' | 'privileged';
   readonly source: Chart | UpstreamFile | { readonly is: 'objects'; readonly text: string };
-  readonly clues?: readonly Clue[];
 }
 
 /** The label with the name of the release that an object belongs to. */

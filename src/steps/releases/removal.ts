@@ -21,7 +21,7 @@ export function removalStep(scene: Scene, wanted: readonly string[]): Step {
   return {
     id: 'addons/removed',
     title: 'Remove add-ons that cluster.yaml no longer has',
-    why: 'Nobody would update them. Their namespaces, definitions, Secrets and volumes stay until you run landfall platform purge.',
+    why: 'Otherwise they keep running without updates. Their namespaces, definitions, Secrets and volumes stay until you run landfall platform purge.',
     after: ['control-plane/api-ready'],
     probes: releaseProbes(scene),
     read: sh`

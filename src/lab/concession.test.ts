@@ -35,8 +35,8 @@ describe('concessions', () => {
     const ids = (facts: ConcessionFacts) => [
       ...new Set(concessions(facts, { release: 'bookworm' }).map(({ id }) => id)),
     ];
-    expect(ids(v1)).toEqual(['identity', 'clock', 'swap', 'disk', 'oom-score', 'cgroup-v1']);
-    expect(ids(whole)).toEqual(['identity', 'clock', 'swap', 'disk', 'capabilities']);
+    expect(ids(v1)).toEqual(['identity', 'clock', 'swap', 'disk', 'go-runtime', 'oom-score', 'cgroup-v1']);
+    expect(ids(whole)).toEqual(['identity', 'clock', 'swap', 'disk', 'go-runtime', 'capabilities']);
     expect(fileOf(whole, '/usr/libexec/crio/crun')).not.toContain('oomScoreAdj');
   });
 

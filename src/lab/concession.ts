@@ -28,9 +28,12 @@ export type ConcessionFacts = Pick<Machine, 'cgroup' | 'missingCapabilities'>;
 /** Capabilities that hosts never get, because they affect the whole machine. */
 export const REMOVED_CAPABILITIES = ['CAP_SYS_TIME'] as const;
 
+/** Dozens of Go programs share the processors of one machine. These settings reduce their garbage collections and thread switches. */
+export const GO_SETTINGS = ['GOGC=300', 'GOMAXPROCS=1'] as const;
+
 /**
  * The concessions for this machine and this kind of host. With cgroup v2 and all capabilities, only those remain that are due to the shared
- * kernel: its identity, its clock and its swap.
+ * machine: its identity, clock, swap, disk and processors.
  */
 export function concessions(machine: ConcessionFacts, kind: HostKind): readonly Concession[] {
   return [
@@ -53,6 +56,17 @@ export function concessions(machine: ConcessionFacts, kind: HostKind): readonly 
       id: 'disk',
       text: 'the disk is a file on the machine’s, shared by all hosts; how fast it writes is judged mildly',
       files: [],
+    },
+    {
+      id: 'go-runtime',
+      text: `Go programs run with ${GO_SETTINGS.join(' ')}: they need more memory and less processor time`,
+      files: [
+        { path: '/etc/environment', text: `${GO_SETTINGS.join('\n')}\n` },
+        {
+          path: '/etc/systemd/system.conf.d/10-lab.conf',
+          text: `[Manager]\nDefaultEnvironment=${GO_SETTINGS.join(' ')}\n`,
+        },
+      ],
     },
     runtimeConcession(machine.missingCapabilities),
     ...(machine.cgroup === 'v1' ? CGROUP_V1 : []),

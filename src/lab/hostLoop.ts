@@ -132,7 +132,8 @@ case $1 in
     ;;
   inside)
     root=$HOST_DIR/root
-    mount -o loop "$HOST_DIR/disk.img" "$root" || exit 90
+    # nobarrier: an fsync on the host ends in the page cache of this machine, which a power cut of the host does not affect.
+    mount -o loop,nobarrier "$HOST_DIR/disk.img" "$root" || exit 90
     # What makes this clone itself: its name, its machine-id, its host key. Laid down once, at the first boot.
     if [ -d "$HOST_DIR/seed" ]; then cp -a "$HOST_DIR/seed/." "$root/" && sync -f "$root" && rm -rf "$HOST_DIR/seed" || exit 91; fi
     if ! [ -e /sys/fs/cgroup/cgroup.controllers ]; then

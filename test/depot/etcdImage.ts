@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { GO_SETTINGS } from '../../src/lab/concession.ts';
 import { layerOf, program, staticBase } from './base.ts';
 import { imageCode, putImage } from './image.ts';
 import type { Layer } from './oci.ts';
@@ -15,7 +16,12 @@ export async function putEtcd(
   const names = ['etcd', 'etcdctl', 'etcdutl'];
   const programs = names.map((file) => program(`usr/local/bin/${file}`, join(bin, file)));
   const layers = [base, layerOf(await Promise.all(programs))];
-  const config = { Cmd: ['etcd'], User: '0', ExposedPorts: { '2379/tcp': {}, '2380/tcp': {} } };
+  const config = {
+    Cmd: ['etcd'],
+    User: '0',
+    Env: GO_SETTINGS,
+    ExposedPorts: { '2379/tcp': {}, '2380/tcp': {} },
+  };
   await putImage(out, { name, layers, config, from: `etcd ${version}` });
 }
 
@@ -28,7 +34,7 @@ export function etcdImage(
   return {
     id: `images-etcd-${tag}`,
     title: `image of etcd ${tag}`,
-    inputs: { code: imageCode('etcdImage.ts'), tag, version },
+    inputs: { settings: GO_SETTINGS.join(), code: imageCode('etcdImage.ts'), tag, version },
     needs: [parts.debian, parts.etcd],
     seconds: 3,
     tools: [],

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { GO_SETTINGS } from '../../src/lab/concession.ts';
 import { Problem } from '../../src/model/problem.ts';
 import { beyondBase, debianBase, iptablesLinks, layerOf, program, staticBase } from './base.ts';
 import { putEtcd } from './etcdImage.ts';
@@ -19,7 +20,11 @@ export function kubernetesImages(release: Release, parts: ImageParts): Recipe {
   return {
     id: `images-kubernetes-${version}`,
     title: `images of Kubernetes ${version}`,
-    inputs: { code: imageCode('kubernetesImages.ts'), release: JSON.stringify(release) },
+    inputs: {
+      settings: GO_SETTINGS.join(),
+      code: imageCode('kubernetesImages.ts'),
+      release: JSON.stringify(release),
+    },
     needs: [parts.debian, parts.kubernetes, parts.etcd, parts.coredns],
     seconds: 8,
     tools: [],
@@ -53,7 +58,7 @@ export function kubernetesImages(release: Release, parts: ImageParts): Recipe {
           case 'kube-scheduler': {
             const xattrs = short === 'kube-apiserver' ? netBindService : undefined;
             const own = layerOf([await program(`usr/local/bin/${short}`, join(bin, short), xattrs)]);
-            const config = { Entrypoint: ['/go-runner'], User: '0', Env: [certificates] };
+            const config = { Entrypoint: ['/go-runner'], User: '0', Env: [certificates, ...GO_SETTINGS] };
             await putImage(out, { name, layers: [...server, own], config, from: kubernetes });
             break;
           }

@@ -6,6 +6,7 @@ const LONG = 30 * 60_000;
 
 /** Tests that take long, the longest first: whoever starts last is waited for by everybody. */
 const BY_LENGTH = [
+  'storage',
   'settings',
   'https',
   'addons',
@@ -13,14 +14,16 @@ const BY_LENGTH = [
   'upgrade-planes',
   'upgrade-faults',
   'upgrade-workers',
-  'break-cluster',
   'join',
-  'create',
+  // These four mostly run without a cluster, so they fit beside the five hosts of `members`.
   'failures',
-  // Later than its length suggests: beside the five hosts of `members`, its two would leave too little for a third lab.
-  'upgrade',
-  'node-truth',
+  'lab',
+  'two',
   'half-done',
+  'upgrade',
+  'break-cluster',
+  'create',
+  'node-truth',
   'break-host',
   'login',
   'control-planes',
@@ -44,9 +47,7 @@ const BY_LENGTH = [
   'released',
   'system',
   'plugins',
-  'lab',
   'host',
-  'two',
 ]
   .map((name) => `/test/lab/${name}.test.ts`)
   .concat('/src/steps/access/login.test.ts', '/src/steps/list.test.ts', '/test/transport/habits.test.ts');

@@ -29,6 +29,8 @@ Host ${hosts.flatMap(({ name, address }) => [name, address]).join(' ')}
   UserKnownHostsFile ${inConfig(join(dir, 'known_hosts'))}
   GlobalKnownHostsFile /dev/null
   StrictHostKeyChecking yes
+  # The default exchange takes most of the processor time of a login.
+  KexAlgorithms ^curve25519-sha256
   ProxyCommand nsenter --net=${namespacePath(namesOf(lab).operator)} perl ${relay} %h %p
 `;
 }

@@ -77,7 +77,8 @@ export function flannelImages(tag: string, pluginTag: string, parts: ImageParts)
       await putImage(out, {
         name: `ghcr.io/flannel-io/flannel:${tag}`,
         layers: [base, layerOf([...more, ...iptablesLinks]), layerOf(own)],
-        config: { Entrypoint: ['/opt/bin/flanneld'] },
+        // By default, flannel calls iptables a dozen times every five seconds.
+        config: { Entrypoint: ['/opt/bin/flanneld'], Env: ['FLANNELD_IPTABLES_RESYNC=20'] },
         from: parts.flannel.title,
       });
       await putImage(out, {

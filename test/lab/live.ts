@@ -6,8 +6,8 @@ import type { RunEvent } from '../../src/run/event.ts';
 import { historyFolder, readEvents } from '../../src/run/history.ts';
 import { type Desk, type Ended, onHost, start } from './harness.ts';
 
-/** Milliseconds between two attempts. */
-const EVERY = 50;
+/** The shortest and the longest pause between two attempts, in milliseconds. An expensive attempt must leave the processors to the cluster. */
+const PAUSE = { least: 50, most: 2000 };
 
 /** Calls `look` until it returns a value. @throws after `limit` milliseconds. */
 export async function eventually<T>(
@@ -17,10 +17,11 @@ export async function eventually<T>(
 ): Promise<T> {
   const until = Date.now() + limit;
   for (;;) {
+    const begun = Date.now();
     const seen = await look();
     if (seen !== undefined) return seen;
     if (Date.now() > until) throw new Error(`not within ${limit} ms: ${what}`);
-    await after(EVERY);
+    await after(Math.min(PAUSE.most, PAUSE.least + 2 * (Date.now() - begun)));
   }
 }
 

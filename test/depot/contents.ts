@@ -28,6 +28,8 @@ import {
 } from './programs.ts';
 import type { Recipe } from './recipe.ts';
 import { common, crioVersion, type Release, releases } from './release.ts';
+import { localPathChart, storageCharts } from './storage/charts.ts';
+import { storageImages } from './storage/images.ts';
 
 /** The etcd image that comes before 3.7 in an upgrade. */
 function etcdBefore37(debian: Recipe, one: (recipe: Recipe) => Recipe): Recipe {
@@ -75,7 +77,7 @@ export function partsOf(contents: Contents): readonly Recipe[] {
  */
 export function contentsFor(
   versions: readonly string[],
-  more: { readonly containerd?: boolean; readonly addons?: boolean } = {},
+  more: { readonly containerd?: boolean; readonly addons?: boolean; readonly storage?: boolean } = {},
 ): Contents {
   const unknown = versions.find((version) => !releases.some(({ kubernetes }) => kubernetes === version));
   if (unknown !== undefined)
@@ -138,8 +140,12 @@ export function contentsFor(
             }),
           ]
         : [],
-    downloads: more.addons === true ? [addonDownloads(one(controllers()))] : [],
+    downloads: [
+      ...(more.addons === true ? [addonDownloads(one(controllers()))] : []),
+      ...(more.storage === true ? [storageCharts] : []),
+    ],
     images: [
+      ...(more.storage === true ? [storageImages(shared.debian), localPathChart] : []),
       ...(more.addons === true ? [addonImages(shared.debian, one(controllers()))] : []),
       ...chosen.map((release) => kubernetesImages(release, parts(release))),
       pauseImages(common.pause, first),

@@ -36,16 +36,16 @@ const hostPackages: readonly string[] = [
 
 /** Returns the recipe for the Debian packages of images and ordinary servers. */
 export function debian(release: string): Recipe {
-  return part(`debian-${release}`, `Debian ${release} packages`, release, basePackages);
+  return debianPart(`debian-${release}`, `Debian ${release} packages`, release, basePackages);
 }
 
 /** Returns the recipe for the Debian packages that only hosts install. */
 export function debianForHosts(release: string): Recipe {
-  return part(`debian-${release}-hosts`, `more Debian ${release} packages`, release, hostPackages);
+  return debianPart(`debian-${release}-hosts`, `more Debian ${release} packages`, release, hostPackages);
 }
 
 /** Returns a recipe for some packages of a Debian release: the package files of the archive, and their index entries. */
-function part(id: string, title: string, release: string, lines: readonly string[]): Recipe {
+export function debianPart(id: string, title: string, release: string, lines: readonly string[]): Recipe {
   return {
     id,
     title,

@@ -6,9 +6,9 @@ import { defaultVersions, fillDepot } from './filling.ts';
 import { printer } from './printer.ts';
 import { duration } from './progress.ts';
 
-// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--addons] [--verify] [--prune]
+// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--addons] [--storage] [--verify] [--prune]
 
-const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--addons] [--verify] [--prune]
+const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--addons] [--storage] [--verify] [--prune]
 
 Builds Kubernetes and what belongs to it out of published Go modules and Debian packages, and lays the depot out in
 $XDG_CACHE_HOME/landfall/depot/current. What is there already is not built again.
@@ -16,6 +16,7 @@ $XDG_CACHE_HOME/landfall/depot/current. What is there already is not built again
   --kubernetes   exact versions, of 1.37.3, 1.36.3, 1.36.1 and 1.35.4 (default ${defaultVersions.join(',')})
   --containerd   containerd too, beside CRI-O
   --addons       MetalLB, cert-manager, Traefik and an ACME server; needs micromamba
+  --storage      Rook, Ceph and local-path-provisioner; includes --addons
   --verify       compare everything that is there with its checksums first
   --prune        afterwards remove what no present version is made of, and older depots
 `;
@@ -27,6 +28,7 @@ async function main(): Promise<number> {
       kubernetes: { type: 'string' },
       containerd: { type: 'boolean' },
       addons: { type: 'boolean' },
+      storage: { type: 'boolean' },
       verify: { type: 'boolean' },
       prune: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
@@ -44,6 +46,7 @@ async function main(): Promise<number> {
       {
         containerd: values.containerd ?? false,
         addons: values.addons ?? false,
+        storage: values.storage ?? false,
         verify: values.verify ?? false,
         prune: values.prune ?? false,
         ...(versions === undefined ? {} : { kubernetes: versions }),

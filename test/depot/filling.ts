@@ -24,6 +24,8 @@ export interface FillOptions {
   readonly containerd?: boolean;
   /** Whether to include the add-ons. */
   readonly addons?: boolean;
+  /** Whether to include Rook, Ceph and local-path-provisioner, and with them the add-ons. */
+  readonly storage?: boolean;
   readonly place?: Place;
   /** Whether to compare all existing files with their checksums first. */
   readonly verify?: boolean;
@@ -42,8 +44,9 @@ function contentsOf({
   kubernetes = defaultVersions,
   containerd = false,
   addons = false,
+  storage = false,
 }: FillOptions): Contents {
-  return contentsFor(kubernetes, { containerd, addons });
+  return contentsFor(kubernetes, { containerd, addons: addons || storage, storage });
 }
 
 /** Whether a depot with these versions exists. Reads a few small files and starts no programs. */

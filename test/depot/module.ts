@@ -20,6 +20,8 @@ export interface GoModule {
   readonly staging?: { readonly of: string; readonly version: string };
   /** A module whose `go.sum` and `godebug` lines are copied. */
   readonly like?: string;
+  /** More lines for `go.mod`. */
+  readonly directives?: readonly string[];
   /** Packages to build. Everything that they import is pinned. */
   readonly packages: readonly string[];
   /** Source files of other modules that this module's own `main` needs. */
@@ -119,6 +121,7 @@ export async function pin(module: GoModule, folder: string, scratch: string): Pr
     for (const one of debug) lines.push(`godebug ${one.Key}=${one.Value}`, '');
   }
   for (const [path, version] of Object.entries(module.require)) lines.push(`require ${path} ${version}`);
+  lines.push(...(module.directives ?? []));
   if (module.staging !== undefined) {
     const { of, version } = module.staging;
     const file = join(await moduleFolder(`${of}@${module.require[of]}`), 'go.mod');

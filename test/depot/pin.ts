@@ -16,6 +16,7 @@ import { addonsModule } from './addons/programs.ts';
 import { modulesFolder, pin } from './module.ts';
 import { networkPoliciesModule } from './networkPolicies.ts';
 import { common, releases } from './release.ts';
+import { localPathModule, rookModule } from './storage/programs.ts';
 
 // Pins the Go modules again: npx tsx test/depot/pin.ts [NAME…]. Without a name, it pins all of them.
 const wanted = process.argv.slice(2);
@@ -34,6 +35,8 @@ const all = [
   flannelModule(common.flannel),
   networkPoliciesModule,
   addonsModule,
+  rookModule,
+  localPathModule,
 ];
 const modules = new Map(all.map((module) => [module.name, module]));
 for (const module of modules.values()) {

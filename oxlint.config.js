@@ -39,6 +39,7 @@ const ROOMS = {
     'control-plane',
     'network',
     'releases',
+    'storage',
     'members',
     'settings',
     'recover',

@@ -1,4 +1,5 @@
 import type { Cluster } from '../model/cluster.ts';
+import type { Lock } from '../model/lock.ts';
 import type { Platform } from '../model/platform.ts';
 import type { Scene } from '../steps/base/phase.ts';
 import type { Step } from '../steps/base/step.ts';
@@ -23,7 +24,11 @@ export interface Addon {
   /** The end of the name of its main image. It shows that someone else has installed the add-on, under any name. */
   readonly image?: string;
   /** Upstream's chart or manifest. The user's values are merged into it. */
-  readonly release: (cluster: Cluster, version: string) => Omit<Release, 'name'>;
+  readonly release: (
+    cluster: Cluster,
+    version: string,
+    lock: Pick<Lock, 'cephSize'>,
+  ) => Omit<AddonRelease, 'name'>;
   /** Objects that configure the add-on. They are applied when it runs, also to an installation of the user. */
   readonly configuration?: (cluster: Cluster) => readonly AddonRelease[];
   /** Checks on each node, before anything is changed. */

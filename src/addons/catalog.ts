@@ -8,7 +8,12 @@ import type { Addon, AddonRelease, AddonVersion } from './addon.ts';
 import { certManager } from './cert-manager/addon.ts';
 import { gatewayApi } from './gateway-api/addon.ts';
 import { httpsReleases } from './https/releases.ts';
+import { localFolder } from './local/folder.ts';
+import { localVolumeGroup } from './local/volume-group.ts';
 import { metallb } from './metallb/addon.ts';
+import { cephCluster } from './rook/cluster.ts';
+import { cephDrivers } from './rook/drivers.ts';
+import { rookOperator } from './rook/operator.ts';
 import { traefik } from './traefik/addon.ts';
 
 export const ADDONS: Readonly<Record<AddonName, Addon>> = {
@@ -16,6 +21,11 @@ export const ADDONS: Readonly<Record<AddonName, Addon>> = {
   metallb,
   'cert-manager': certManager,
   traefik,
+  'rook-ceph': rookOperator,
+  'ceph-csi-drivers': cephDrivers,
+  'rook-ceph-cluster': cephCluster,
+  'local-path-provisioner': localFolder,
+  'lvm-localpv': localVolumeGroup,
 };
 
 /** The add-ons that cluster.yaml needs, in order. */
@@ -35,15 +45,16 @@ export function versionFor(
   return (versions.find(fits) ?? versions[0]).version;
 }
 
-type Versions = Pick<Lock, 'kubernetes' | 'addons'>;
+type Versions = Pick<Lock, 'kubernetes' | 'addons' | 'cephSize'>;
 
-function upstreamRelease(cluster: Cluster, lock: Versions, name: AddonName): readonly Release[] {
+function upstreamRelease(cluster: Cluster, lock: Versions, name: AddonName): readonly AddonRelease[] {
   const { install = true, version, values = {} } = cluster.platform?.addons?.[name] ?? {};
   if (!install) return [];
   const addon = ADDONS[name];
   const { source, ...release } = addon.release(
     cluster,
     version ?? versionFor(addon.versions, lock.kubernetes, lock.addons?.[name]?.version),
+    lock,
   );
   return [
     {

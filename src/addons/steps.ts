@@ -8,6 +8,7 @@ import type { Step } from '../steps/base/step.ts';
 import { installStep } from '../steps/releases/install.ts';
 import { readyStep, workloadsProbe } from '../steps/releases/ready.ts';
 import { handOverStep, removalStep } from '../steps/releases/removal.ts';
+import { unusedSteps } from '../steps/storage/removal.ts';
 import { ADDONS, MANIFESTS, releasesOf, wantedAddons } from './catalog.ts';
 import { hostCertificatesStep } from './https/host-certificates.ts';
 
@@ -15,7 +16,7 @@ import { hostCertificatesStep } from './https/host-certificates.ts';
 const hasAddons = ({ cluster, hosts }: Scene): boolean =>
   cluster.platform !== undefined || Object.values(hosts).some(({ addons }) => addons === true);
 
-/** Finds installations under other names, whose objects would not collide with Landfall's. */
+/** Finds installations under other names, whose objects would not collide with Landfall's. Rook's own daemons have its image too. */
 function noOtherInstallations(scene: Scene): readonly Step[] {
   const { platform } = scene.cluster;
   const images = wantedAddons(platform).flatMap((name) => {
@@ -32,7 +33,7 @@ function noOtherInstallations(scene: Scene): readonly Step[] {
       probes: [workloadsProbe(scene)],
       read: sh`
         probe release_workloads | grep -qx answered || echo ${API_NOT_ANSWERING}
-        probe release_workloads | awk -F '|' -v images=${images.join(' ')} '{
+        probe release_workloads | awk -F '|' -v images=${images.join(' ')} '$3 !~ /^rook-ceph-(mgr|osd)-|^rook-discover$/ {
           for (i = split(images, word, " "); i > 0; i -= 2)
             if ($13 ~ "(^|[ /])" word[i] "([:@ ]|$)" && ($4 != word[i - 1] || $5 != ""))
               print word[i - 1] ": " $1 " " $2 "/" $3 ", installed " ($5 == "" ? "by hand" : "as the Helm release " $5)
@@ -63,6 +64,7 @@ export function addonSteps(scene: Scene): readonly Step[] {
   const releases = releasesOf(scene.cluster, scene.lock);
   const isOurs = !isHandedOver(scene.cluster.platform);
   return [
+    ...(isOurs ? unusedSteps(scene) : []),
     isOurs
       ? removalStep(
           scene,

@@ -13,6 +13,7 @@ import {
 import { clusterFlag } from './arguments/cluster-name.ts';
 import { command } from './arguments/command.ts';
 import * as commands from './definitions/cluster.ts';
+import * as disks from './definitions/disks.ts';
 import * as lab from './definitions/lab.ts';
 import * as platform from './definitions/platform.ts';
 import * as settings from './definitions/settings.ts';
@@ -59,6 +60,11 @@ export const COMMANDS = buildRouteMap<string, Context>({
     platform: buildRouteMap<string, Context>({
       routes: { export: platform.platformExport, purge: platform.platformPurge },
       docs: { brief: 'Manage add-ons: export, purge' },
+    }),
+    disks: buildRouteMap<string, Context>({
+      routes: { list: disks.disksList, wipe: disks.disksWipe },
+      defaultCommand: 'list',
+      docs: { brief: 'Manage the disks for storage: list, wipe' },
     }),
     defaults: settings.defaults,
     secrets: buildRouteMap<string, Context>({

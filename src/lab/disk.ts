@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import { rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { makeFolder } from '../files/folder.ts';
 import { Problem } from '../model/problem.ts';
-import { attempt } from './exec.ts';
-import { initPid } from './host.ts';
+import { attempt, exec } from './exec.ts';
+import { hostDir, initPid } from './host.ts';
 import type { Lab } from './spec.ts';
 
 /** The file on a host that fills its disk. */
@@ -53,4 +54,13 @@ export async function freeDisk(lab: Lab, host: string): Promise<void> {
 export async function diskIsFull(lab: Lab, host: string): Promise<boolean> {
   const init = await initPid(lab, host);
   return init !== undefined && existsSync(join(`/proc/${init}/root`, FILLER));
+}
+
+/** Creates the missing data disks of a host, as sparse files. The host sees them as `/dev/disk/by-id/lab-HOST-1` and so on. */
+export async function makeDataDisks(lab: Lab, host: string, count: number, gib: number): Promise<void> {
+  const folder = join(hostDir(lab, host), 'disks');
+  for (let number = 1; number <= count; number++) {
+    makeFolder(folder);
+    await exec(['truncate', '-s', `>${gib}G`, join(folder, `${host}-${number}.img`)]);
+  }
 }

@@ -71,6 +71,12 @@ if [ -e /proc/swaps ]; then
   head -n 1 /proc/swaps >/run/lab-swaps
   mount --bind /run/lab-swaps /proc/swaps
 fi
+for disk in $LAB_DISKS; do
+  name=\${disk%:*} serial=\${disk#*:}
+  mknod -m 660 "/dev/$name" b $(tr : ' ' <"/sys/block/$name/dev")
+  mkdir -p /run/udev/rules.d
+  printf 'KERNEL=="%s", SYMLINK+="disk/by-id/lab-%s", ENV{ID_SERIAL_SHORT}="%s"\\n' "$name" "$serial" "$serial" >>/run/udev/rules.d/61-lab.rules
+done
 if [ -e /usr/local/lib/lab/init ]; then . /usr/local/lib/lab/init; fi
 mount --make-rshared /
 exec /lib/systemd/systemd

@@ -2,7 +2,7 @@
  * The program that runs a lab host and boots it again after a reboot. It is a shell script because one runs for every host, longer than the
  * command that started it, and needs 1 MB instead of 50.
  *
- * Its configuration is in environment variables: HOST_DIR (contains disk.img, seed/ and flag files), HOST_NAME, MACHINE (a container name
+ * Its configuration is in environment variables: HOST_DIR (contains disk.img, disks/SERIAL.img, seed/ and flag files), HOST_NAME, MACHINE (a container name
  * that is unique on this machine), NETNS, BRIDGE_NETNS, PORT, MAC, ADDRESS (with prefix length), GATEWAY, CGROUP (path below each
  * hierarchy's root), DROP (removed capabilities). `sh host.sh loop DIR` runs the host; `enter` and `inside` are later stages of the same
  * script.
@@ -120,6 +120,14 @@ case $1 in
     rm -f "$HOST_DIR/loop.pid"
     ;;
   enter)
+    # Each data disk gets a new loop device at every boot. The kernel removes it when tail closes it, at the end of this process.
+    export LAB_DISKS=
+    for file in "$HOST_DIR"/disks/*.img; do
+      [ -e "$file" ] || continue
+      device=$(losetup --find --show --partscan "$file") || exit 92
+      (losetup -d "$device"; tail -s 0.5 --pid=$$ -f /dev/null &) 3<"$device"
+      LAB_DISKS="$LAB_DISKS $(basename "$device"):$(basename "$file" .img)"
+    done
     # Only the v1 hierarchies: with the unified one too, systemd fails with "Failed to move process: Not a directory".
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
       echo $$ >"/sys/fs/cgroup/$CGROUP/cgroup.procs"
@@ -144,7 +152,7 @@ case $1 in
     set -- --quiet --directory="$root" --machine="$MACHINE" --hostname="$HOST_NAME" --register=no --keep-unit --console=pipe
     set -- "$@" --network-namespace-path="/run/netns/$NETNS" --kill-signal=SIGRTMIN+3
     set -- "$@" --capability=all --drop-capability="$DROP" --system-call-filter='@known bpf perf_event_open'
-    set -- "$@" --bind=/dev/kmsg --bind=/dev/fuse --resolv-conf=off --timezone=off --link-journal=no
+    set -- "$@" --bind=/dev/kmsg --bind=/dev/fuse --resolv-conf=off --timezone=off --link-journal=no --setenv=LAB_DISKS="$LAB_DISKS"
     if [ -d "$modules" ]; then set -- "$@" --bind-ro="$modules"; fi
     exec systemd-nspawn "$@" /usr/local/sbin/lab-init
     ;;

@@ -17,6 +17,8 @@ export interface LabSpec {
   readonly network?: number;
   /** The size of each host's disk in GiB. Its file is sparse and only takes the space of written data. */
   readonly diskGiB?: number;
+  /** How many disks each requested host has besides that of its system. A running host sees new ones after a reboot. */
+  readonly dataDisks?: number;
   /** More names that point to the depot, in addition to {@link DEPOT_NAMES}. */
   readonly names?: readonly string[];
   /** The disk from which new hosts are cloned, from a host that was off. Default: the golden disk for their kind. */

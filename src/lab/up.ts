@@ -11,6 +11,7 @@ import { type DepotSource, depotSource, startDepot } from './depot/daemon.ts';
 import { folderNames, hostsFile } from './depot/names.ts';
 import { type OnLabEvent, reported } from './event.ts';
 import { startForwarder } from './forward.ts';
+import { makeDataDisks } from './disk.ts';
 import { awaitLogin, makeHost, startHost } from './host.ts';
 import { depotKey, goldenDisk } from './image.ts';
 import { type HostKind, kindText } from './kind.ts';
@@ -82,6 +83,7 @@ async function bringUp(name: string, spec: LabSpec, machine: Machine, on: OnLabE
   const depot = subnet(network).depot;
   for (const host of file.hosts)
     await makeHost(lab, host, golden(host), hostsFile(host, file.hosts, depot, led), key);
+  for (const host of placed) await makeDataDisks(lab, host.name, spec.dataDisks ?? 0, file.diskGiB);
   await writeAccess(name, lab.dir, file.hosts);
   await startForwarder(lab);
   // More hosts at the same time would not be faster, because a booting host keeps a core busy for about a second.

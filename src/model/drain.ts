@@ -1,5 +1,6 @@
 import { DISPOSABLE } from './platform.ts';
 import { matches, type Selector } from './selector.ts';
+import { CEPH_NAMESPACE } from './storage.ts';
 
 /** The parts of a pod that matter for a drain. */
 export interface Pod {
@@ -49,6 +50,8 @@ export interface DrainReading {
   readonly budgets: readonly Budget[];
   /** The local volumes of the node. */
   readonly volumes: readonly LocalVolume[];
+  /** The pools of Ceph that would lose data, with the claims of their volumes. Absent without Ceph. */
+  readonly pools?: readonly { readonly name: string; readonly claims: readonly string[] }[];
   /** Whether another node is Ready and accepts ordinary pods. */
   readonly room: boolean;
 }
@@ -56,12 +59,12 @@ export interface DrainReading {
 /**
  * A reason not to drain a node. `budget`: the drain would wait for a PodDisruptionBudget. `unmanaged`: nothing creates the pod again.
  * `emptydir` and `volume`: data exists on this node only. `nowhere`: no other node accepts the pods. `single`: the only replica is missing
- * while it starts on another node.
+ * while it starts on another node. `ceph`: a pool has data that no other node has.
  */
-export type ConcernKind = 'budget' | 'unmanaged' | 'emptydir' | 'volume' | 'nowhere' | 'single';
+export type ConcernKind = 'budget' | 'unmanaged' | 'emptydir' | 'volume' | 'nowhere' | 'ceph' | 'single';
 
 /** Landfall refuses a drain with one of these concerns unless the user accepts it with a flag. A short absence of a pod is none. */
-export const BLOCKING_CONCERNS = ['budget', 'unmanaged', 'emptydir', 'volume', 'nowhere'] as const;
+export const BLOCKING_CONCERNS = ['budget', 'unmanaged', 'emptydir', 'volume', 'nowhere', 'ceph'] as const;
 
 /** One of {@link BLOCKING_CONCERNS}. */
 export type BlockingConcern = (typeof BLOCKING_CONCERNS)[number];
@@ -87,7 +90,10 @@ export function podsToMove({ pods }: Pick<DrainReading, 'pods'>): readonly Pod[]
 
 /** Lists all reasons not to drain a node. */
 export function forecastDrain(reading: DrainReading): readonly Concern[] {
-  const pods = podsToMove(reading);
+  // Whether the pods of Ceph may stop depends on its pools.
+  const pods = podsToMove(reading).filter(
+    ({ namespace }) => reading.pools === undefined || namespace !== CEPH_NAMESPACE,
+  );
   const nowhere = pods.length > 0 && !reading.room ? [{ kind: 'nowhere' as const, what: '', by: [] }] : [];
   const concerns = pods.flatMap((pod) => concernsOf(pod, reading));
   const volumes = reading.volumes.map(({ name, namespace, claim }) => ({
@@ -96,6 +102,11 @@ export function forecastDrain(reading: DrainReading): readonly Concern[] {
     by: [name],
   }));
   return [...nowhere, ...concerns, ...volumes];
+}
+
+/** What Ceph would lose without the node, whether that still runs or not. */
+export function forecastCeph({ pools = [] }: Pick<DrainReading, 'pools'>): readonly Concern[] {
+  return pools.map(({ name, claims }) => ({ kind: 'ceph', what: `pool ${name}`, by: claims }));
 }
 
 function concernsOf(pod: Pod, reading: DrainReading): readonly Concern[] {

@@ -71,6 +71,8 @@ export interface Facts {
   readonly pluginFiles?: readonly string[];
   /** Whether the host has the folder for add-ons; absent if not. */
   readonly addons?: true;
+  /** The disks and folders that the cluster has taken for volumes, oldest entry first. `osd` is the UUID of the Ceph daemon for a disk. */
+  readonly storage?: readonly { readonly path: string; readonly osd?: string; readonly isMissing?: true }[];
   /** Whether keepalived is configured here; absent if not. */
   readonly keepalived?: true;
   /** Whether the host has completely joined a cluster; absent if not. */

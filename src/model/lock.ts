@@ -1,5 +1,6 @@
 import type { Encapsulation, NetworkPlugin } from './cluster.ts';
 import type { Runtime } from './runtime.ts';
+import type { CephSize } from './storage.ts';
 
 /** The packages of the Kubernetes repository that every node has. */
 export const KUBERNETES_PACKAGES = ['kubeadm', 'kubelet', 'kubectl', 'cri-tools', 'kubernetes-cni'] as const;
@@ -66,6 +67,8 @@ export interface Lock {
   readonly network: NetworkLock;
   /** What the section `platform` installs, by name; absent without that section. */
   readonly addons?: Readonly<Record<string, Pin>>;
+  /** The size that fitted the machines when Ceph was installed. */
+  readonly cephSize?: CephSize;
   /** Image digests (`sha256:…`) by full reference, from the first pull; empty until then. */
   readonly images: Readonly<Record<string, string>>;
 }

@@ -1,7 +1,18 @@
 import type { UpstreamFields } from './settings.ts';
+import type { Storage } from './storage.ts';
 
 /** The add-ons that come from upstream, in the order of their installation. Each has a folder in `src/addons`. */
-export const ADDON_NAMES = ['gateway-api', 'metallb', 'cert-manager', 'traefik'] as const;
+export const ADDON_NAMES = [
+  'gateway-api',
+  'metallb',
+  'cert-manager',
+  'traefik',
+  'rook-ceph',
+  'ceph-csi-drivers',
+  'rook-ceph-cluster',
+  'local-path-provisioner',
+  'lvm-localpv',
+] as const;
 
 export type AddonName = (typeof ADDON_NAMES)[number];
 
@@ -49,6 +60,7 @@ export interface Platform {
   readonly managedBy?: (typeof MANAGERS)[number];
   readonly loadBalancer?: 'hostNetwork' | { readonly addresses: readonly string[] };
   readonly https?: Https;
+  readonly storage?: Storage;
   readonly addons?: Readonly<Partial<Record<AddonName, AddonChoice>>>;
   readonly charts?: readonly UserChart[];
   readonly manifests?: UserManifests;
@@ -57,6 +69,15 @@ export interface Platform {
 /** Whether another tool than Landfall changes the add-ons. */
 export function isHandedOver(platform: Platform | undefined): boolean {
   return (platform?.managedBy ?? 'landfall') !== 'landfall';
+}
+
+/** Whether Landfall decides which disks Ceph gets. */
+export function managesCeph(platform: Platform | undefined): boolean {
+  return (
+    platform?.storage?.engine === 'rook-ceph' &&
+    !isHandedOver(platform) &&
+    platform.addons?.['rook-ceph-cluster']?.install !== false
+  );
 }
 
 /** The ranges from which Services get their addresses; empty without MetalLB. */

@@ -2,7 +2,7 @@
 export const EMPTY_DIR_POLICIES = ['keep', 'delete'] as const;
 
 /** The checks before an upgrade whose findings an operator can know to be harmless. Each is the step `upgrade/NAME`. */
-export const IGNORABLE_CHECKS = ['add-ons', 'own-flags', 'removed-apis', 'webhooks'] as const;
+export const IGNORABLE_CHECKS = ['add-ons', 'own-flags', 'removed-apis', 'storage', 'webhooks'] as const;
 
 /** How nodes are drained and upgraded: the section `upgrade` of cluster.yaml. */
 export interface UpgradePolicy {

@@ -3,6 +3,7 @@ import type { Facts } from './facts.ts';
 import type { Lock } from './lock.ts';
 import { DEFAULT_UPGRADE_POLICY, type UpgradePolicy } from './upgrade-policy.ts';
 import { parseVersion, type Version, versionChange } from './version.ts';
+import { usesCeph } from './storage.ts';
 
 /**
  * The versions that a cluster reaches one after the other on its way from one version to another: control planes can be upgraded by only one
@@ -59,7 +60,10 @@ export const workloadNodes = ({ nodes }: Cluster): number =>
  */
 export function workerBatches<T>(cluster: Cluster, due: readonly T[]): readonly (readonly T[])[] {
   const { workersAtOnce = workers(cluster).length / 5 } = upgradePolicy(cluster);
-  const size = Math.max(1, Math.floor(Math.min(workersAtOnce, workloadNodes(cluster) / 2)));
+  // Any two nodes can have two of the three copies of some data, or two of the three monitors.
+  const size = usesCeph(cluster)
+    ? 1
+    : Math.max(1, Math.floor(Math.min(workersAtOnce, workloadNodes(cluster) / 2)));
   const batches = due.length === 0 ? [] : [due.slice(0, 1)];
   for (let at = 1; at < due.length; at += size) batches.push(due.slice(at, at + size));
   return batches;

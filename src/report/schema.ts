@@ -7,6 +7,7 @@ import type { ProblemParts } from '../model/problem.ts';
 import type { Finding, Plan } from '../plan/plan.ts';
 import type { RunEvent } from '../run/event.ts';
 import type { StatusDocument } from './status.ts';
+import { CEPH_SIZES } from '../model/storage.ts';
 
 /*
  * The schemas of all --json output and of the files that Landfall keeps. They are published as schema/*.json. A minor version only adds
@@ -133,6 +134,10 @@ const facts = z.object({
     .exactOptional()
     .meta({ description: 'the names of the keys for Secrets, the active one first' }),
   addons: z.literal(true).exactOptional().meta({ description: 'the host has the folder for add-ons' }),
+  storage: z
+    .array(z.object({ path: text, osd: text.exactOptional(), isMissing: z.literal(true).exactOptional() }))
+    .exactOptional()
+    .meta({ description: 'the disks and folders that the cluster has taken for volumes' }),
   pluginFiles: z
     .array(text)
     .exactOptional()
@@ -182,6 +187,7 @@ const lock = z
       .record(text, z.object({ source: text, version: text.exactOptional(), sha256: text }))
       .exactOptional()
       .meta({ description: 'what the section platform installs, by name' }),
+    cephSize: z.enum(CEPH_SIZES).exactOptional().meta({ description: 'how much of its machines Ceph gets' }),
     defaults: z
       .literal(2)
       .exactOptional()
@@ -338,6 +344,19 @@ export const statusSchema = z
       .array(z.object({ host: text, from: text, protocol: text, port: whole, packets: whole }))
       .exactOptional()
       .meta({ description: 'packets that the firewall blocked, or would block, within a day' }),
+    storage: z
+      .array(
+        z.object({
+          name: text.meta({ description: 'Ceph, or a node with its folder or volume group' }),
+          healthy: z.boolean(),
+          used: whole.meta({ description: 'bytes, without copies' }),
+          total: whole.meta({ description: 'bytes, without copies; 0 if unknown' }),
+          reasons: z.array(text).meta({ description: 'why it is not healthy' }),
+          warnings: z.array(text),
+        }),
+      )
+      .exactOptional()
+      .meta({ description: 'the state of platform.storage' }),
     pairs: z
       .array(
         z.object({

@@ -6,6 +6,8 @@ import type { ConnectionResult } from '../model/pair.ts';
 import type { BlockedSource } from '../model/stranger.ts';
 import type { Absence, Finding, HostPlan, Plan } from '../plan/plan.ts';
 import type { Entry } from '../model/applied.ts';
+import type { StorageStatus } from '../model/storage.ts';
+import { storageLines } from './storage.ts';
 import type { Look } from './look.ts';
 import { entryText } from './others.ts';
 import { hostLine, tally } from './plan.ts';
@@ -37,6 +39,7 @@ export interface StatusOptions {
   readonly firewall?: { readonly mode: FirewallMode; readonly strangers: readonly BlockedSource[] };
   /** The results of the connection tests between nodes, and the control planes; absent when no test ran. */
   readonly pairs?: { readonly answers: readonly ConnectionResult[]; readonly planes: readonly string[] };
+  readonly storage?: readonly StorageStatus[];
   readonly full?: boolean;
   readonly program?: string;
   readonly upgrade?: UpgradeOutlook;
@@ -101,6 +104,9 @@ export function statusText(plan: Plan, look: Look, options: StatusOptions): stri
     open === 0
       ? right
       : paint.differs(`${count(open, 'check')} ${open === 1 ? 'differs' : 'differ'} from cluster.yaml`),
+    ...(options.storage?.some(({ healthy }) => !healthy) === true
+      ? [paint.wrong('storage is not healthy')]
+      : []),
   ].join(dot);
   const head = [
     paint.strong(plan.cluster),
@@ -120,6 +126,7 @@ export function statusText(plan: Plan, look: Look, options: StatusOptions): stri
   const blocks = plan.hosts.map((host) => hostBlock(host, look, options));
   const away = awayLines(plan, look);
   if (away.length > 0) blocks.push(away.join('\n'));
+  if (options.storage !== undefined) blocks.push(storageLines(options.storage, look).join('\n'));
   if (options.firewall !== undefined)
     blocks.push(blockedLines(options.firewall.strangers, options.firewall.mode, look).join('\n'));
   if (options.pairs !== undefined)
@@ -157,6 +164,8 @@ export interface StatusDocument {
   readonly strangers?: readonly BlockedSource[];
   /** The results of the connection tests between nodes; absent when no test ran. */
   readonly pairs?: readonly ConnectionResult[];
+  /** Absent without the section `platform.storage`. */
+  readonly storage?: readonly StorageStatus[];
   /** The test results, if tests were requested. */
   readonly proof?: readonly { readonly title: string; readonly holds: boolean; readonly seen: string }[];
 }
@@ -164,7 +173,7 @@ export interface StatusDocument {
 /** The status of a cluster for `--json`. */
 export function statusDocument(
   plan: Plan,
-  more: Pick<StatusDocument, 'lastRun' | 'strangers' | 'pairs' | 'proof'> = {},
+  more: Pick<StatusDocument, 'lastRun' | 'strangers' | 'pairs' | 'storage' | 'proof'> = {},
 ): StatusDocument {
   const hosts = plan.hosts.map((host) => {
     const differs = host.findings.filter((f) => f.forecast !== 'right');
@@ -190,6 +199,7 @@ export function statusDocument(
     ...(more.lastRun === undefined ? {} : { lastRun: more.lastRun }),
     ...(more.strangers === undefined ? {} : { strangers: more.strangers }),
     ...(more.pairs === undefined ? {} : { pairs: more.pairs }),
+    ...(more.storage === undefined ? {} : { storage: more.storage }),
     ...(more.proof === undefined ? {} : { proof: more.proof }),
   };
 }

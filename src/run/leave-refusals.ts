@@ -3,6 +3,7 @@ import { type BlockingConcern, notAccepted } from '../model/drain.ts';
 import { Problem } from '../model/problem.ts';
 import type { Removal } from '../model/quorum.ts';
 import type { LeavePlan } from './leave.ts';
+import { COPIES, disksOf, usesCeph } from '../model/storage.ts';
 
 /**
  * Whether the cluster reports the node as running, although the host that Landfall reaches under its address is another one or does not
@@ -35,6 +36,21 @@ export function checkOddStays({ nodes }: Pick<Cluster, 'nodes'>, leaving: readon
     summary: `${staying} control planes would remain; they tolerate no more failures than ${staying - 1}`,
     why: 'etcd needs more than half of its members. An even number adds a member that can fail, but no safety',
     try: `landfall node replace NAME puts a new host in the place of a control plane, even of a dead one; to keep only ${staying - 1}: landfall node remove ${[...going.map(({ name }) => name), one].join(' ')}`,
+    exit: 2,
+  });
+}
+
+/** @throws Problem `storage/too-few` (exit 2) if too few nodes with disks would remain for the copies of Ceph. */
+export function checkCopiesStay(cluster: Cluster, leaving: readonly Node[]): void {
+  const staying = cluster.nodes.filter(
+    (node) => !leaving.includes(node) && disksOf(cluster, node.name).length > 0,
+  );
+  if (!usesCeph(cluster) || staying.length >= COPIES) return;
+  throw new Problem({
+    code: 'storage/too-few',
+    summary: `Ceph needs disks on ${COPIES} nodes, and only ${staying.length} would remain`,
+    why: `it keeps ${COPIES} copies of all data, each on another node`,
+    try: 'give Ceph a disk on another node first; or put a new host in its place: landfall node replace NAME',
     exit: 2,
   });
 }
@@ -111,6 +127,11 @@ const LOSS: Readonly<Record<BlockingConcern, readonly [effect: string, why: stri
     'leave pods without their local volumes',
     'a local volume can be mounted only on its own node',
     'move the data first',
+  ],
+  ceph: [
+    'lose data in Ceph',
+    'no other running node has a copy of some data in these pools',
+    'start the other nodes of Ceph, or give the pools three copies',
   ],
   nowhere: [
     'leave its pods without a node',

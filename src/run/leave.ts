@@ -1,6 +1,13 @@
 import type { Applied } from '../model/applied.ts';
 import type { Cluster, Node } from '../model/cluster.ts';
-import { type Concern, forecastDrain, type BlockingConcern, podsToMove, type Pod } from '../model/drain.ts';
+import {
+  type Concern,
+  forecastCeph,
+  forecastDrain,
+  type BlockingConcern,
+  podsToMove,
+  type Pod,
+} from '../model/drain.ts';
 import { withLeadFirst } from '../model/lead.ts';
 import { clusterAddress } from '../model/member.ts';
 import { Problem } from '../model/problem.ts';
@@ -67,6 +74,8 @@ export interface LeavePlan extends RemovalRequest {
   /** The pods that the drain moves. */
   readonly pods: readonly Pod[];
   readonly concerns: readonly Concern[];
+  /** The disks and folders on its host whose data stays there. */
+  readonly storage: NonNullable<Facts['storage']>;
   /** The state of etcd without this node; absent for a worker. */
   readonly removal?: Removal;
   /** The steps on the control plane, then on the host, then on the control plane again. */
@@ -142,7 +151,8 @@ export async function planLeave(site: Site, wish: RemovalRequest): Promise<Leave
     reading,
     ...(applied === undefined ? {} : { applied }),
     pods: podsToMove(reading),
-    concerns: drained ? forecastDrain(reading) : [],
+    concerns: [...(drained ? forecastDrain(reading) : []), ...forecastCeph(reading)],
+    storage: facts[node.name]?.storage ?? [],
     ...(votes === undefined ? {} : { removal: votes }),
     before: onSeat(leave, leave.steps(scene)),
     undos: undoWork(site.cluster, site.phases, own),

@@ -18,6 +18,7 @@ import { runCheckScript } from './heard.ts';
 import { hostOf, readFacts, type Site } from './survey.ts';
 import { withLocks } from './locks.ts';
 import type { RunOptions } from './options.ts';
+import { STORAGE_END } from '../steps/storage/hosts.ts';
 
 /** The phases of a reset, in order. The second one tests from the operator's machine the SSH access that will remain. */
 const PARTS = [
@@ -45,13 +46,30 @@ const WORKERS_FIRST = {
   why: 'Workers leave the cluster while its control plane still runs.',
 } as const;
 
+/** Comes before all others, if the cluster has Ceph. */
+const VOLUMES_FIRST: Phase = {
+  id: 'reset-volumes',
+  title: 'Unmount the volumes of Ceph',
+  why: 'Once Ceph has stopped on some hosts, the others could no longer write and unmount their volumes.',
+  stage: 'nodes',
+  on: ({ nodes }) => nodes,
+  when: 'always',
+  steps: () => [],
+};
+
 /** All undo steps in reverse order. They are split into three phases if the SSH access must be tested in between. */
 export function undoWork(
   cluster: Cluster,
   phases: readonly Phase[],
   works: readonly Work[],
 ): readonly Work[] {
-  const ordered = phases.flatMap((phase) => works.filter((w) => w.phase === phase)).toReversed();
+  const volumes = works
+    .filter(({ phase }) => phase.id === STORAGE_END)
+    .map((work) => ({ ...work, phase: VOLUMES_FIRST }));
+  const ordered = phases
+    .filter(({ id }) => id !== STORAGE_END)
+    .flatMap((phase) => works.filter((w) => w.phase === phase))
+    .toReversed();
   const undos = ordered.map((w) => ({
     ...w,
     steps: w.steps.filter((s) => s.undo !== undefined).toReversed(),
@@ -59,7 +77,7 @@ export function undoWork(
   const middle = undos.findIndex((w) => w.host === OPERATOR && w.steps.length > 0);
   const parts =
     middle < 0 ? [undos] : [undos.slice(0, middle), undos.slice(middle, middle + 1), undos.slice(middle + 1)];
-  return parts.flatMap((part, i): readonly Work[] => {
+  const others = parts.flatMap((part, i): readonly Work[] => {
     const about = PARTS[i];
     if (about === undefined) return [];
     const phase = (of: Pick<Phase, 'id' | 'title' | 'why'>): Phase => ({
@@ -90,6 +108,7 @@ export function undoWork(
       ),
     ];
   });
+  return [...volumes, ...others];
 }
 
 /** The steps of a reset, and the checks that must pass before it. */

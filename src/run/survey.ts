@@ -22,6 +22,7 @@ import { type CheckedItems, runCheckScript, HANGING_CHECK } from './heard.ts';
 import { withPins } from './pins.ts';
 import { secretsOf } from './secret.ts';
 import type { Slot, Step } from '../steps/base/step.ts';
+import { withCephSize } from '../model/ceph-size.ts';
 
 /** How many hosts are contacted at the same time. */
 export const MAX_PARALLEL = 50;
@@ -175,7 +176,8 @@ export function hostOf(site: Site, name: string): Host {
 /** The exact versions for cluster.yaml, with the checksums of its add-ons. @throws Problem or Problems if nothing fits or a download fails. */
 export function resolveLock(site: Site, facts: HostFacts['facts']): Promise<Lock> {
   const { cluster } = site;
-  return withPins({ cluster, lock: site.resolve(cluster, facts, site.lock), facts }, async (node, script) =>
+  const lock = withCephSize(site.resolve(cluster, facts, site.lock), cluster, facts);
+  return withPins({ cluster, lock, facts }, async (node, script) =>
     unwrap([await caught(ask(hostOf(site, node), script, 'the downloads of the add-ons'))]).join(''),
   );
 }

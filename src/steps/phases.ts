@@ -85,6 +85,10 @@ import { keyCopySteps, keySteps } from './settings/keys.ts';
 import { kubeProxySettingsSteps } from './settings/kube-proxy.ts';
 import { kubeletCheckSteps, kubeletSettingsStep } from './settings/kubelet.ts';
 import { metricsGuardSteps } from './settings/metrics.ts';
+import { whenCephIsHealthy } from './members/wait-for-ceph.ts';
+import { volumeTestSteps } from './proof/volumes.ts';
+import { recordOsdSteps, STORAGE_END, takeStorageSteps } from './storage/hosts.ts';
+import { osdSteps } from './storage/osds.ts';
 
 const allNodes: Phase['on'] = (cluster) => cluster.nodes;
 const firstControlPlane: Phase['on'] = (cluster) => controlPlanes(cluster).slice(0, 1);
@@ -334,6 +338,16 @@ const TABLE: readonly Phase[] = [
     ],
   },
   {
+    id: 'storage-hosts',
+    title: 'Prepare the hosts for volumes',
+    why: 'Each host records which disks and folders have volumes. reset keeps them, and names them.',
+    stage: 'nodes',
+    on: allNodes,
+    when: 'always',
+    neededBy: [...JOINING_PHASES, 'addons'],
+    steps: takeStorageSteps,
+  },
+  {
     id: 'clock',
     title: 'Check the clocks',
     why: 'Certificates are created from here on. If the clock of this host is ahead, other hosts reject them as not yet valid.',
@@ -578,7 +592,7 @@ const TABLE: readonly Phase[] = [
   {
     id: 'addons',
     title: 'Install add-ons',
-    why: 'Kubernetes itself has no load balancer, no ingress controller and no certificates for applications. Each add-on is installed when the one before it works.',
+    why: 'Kubernetes itself has no load balancer, no ingress controller, no certificates for applications and no storage. Each add-on is installed when the one before it works.',
     stage: 'seat',
     on: firstControlPlane,
     when: 'always',
@@ -592,6 +606,24 @@ const TABLE: readonly Phase[] = [
     on: controlPlanes,
     when: 'always',
     steps: addonHostSteps,
+  },
+  {
+    id: 'storage',
+    title: 'Update the disks of Ceph',
+    why: 'Rook only adds disks. Without this phase, a disk that you remove from cluster.yaml would keep its data and its daemon.',
+    stage: 'seat',
+    on: firstControlPlane,
+    when: 'always',
+    steps: osdSteps,
+  },
+  {
+    id: STORAGE_END,
+    title: 'Record the disks of Ceph',
+    why: 'With this record, a disk can be replaced after it has failed.',
+    stage: 'nodes',
+    on: allNodes,
+    when: 'always',
+    steps: recordOsdSteps,
   },
   {
     id: 'record',
@@ -609,7 +641,7 @@ const TABLE: readonly Phase[] = [
     stage: 'seat',
     on: firstControlPlane,
     when: 'changed',
-    steps: (scene) => [...insideTestSteps(scene), ...httpsRouteSteps(scene)],
+    steps: (scene) => [...insideTestSteps(scene), ...httpsRouteSteps(scene), ...volumeTestSteps(scene)],
   },
   {
     id: 'proof-outside',
@@ -642,12 +674,14 @@ const TABLE: readonly Phase[] = [
 
 /**
  * The phases in order. Their steps are tried again while the API server is busy, and interrupt a control plane only while all others are
- * ready.
+ * ready. They interrupt a node only while Ceph is healthy.
  */
 export const PHASES: readonly Phase[] = TABLE.map((phase) => ({
   ...phase,
   steps: (scene) =>
     besidesUpgrade(phase, scene, phase.steps(scene))
       .map(withApiRetry)
-      .map((step) => (phase.stage === 'nodes' ? whenOthersAreReady(scene, step) : step)),
+      .map((step) =>
+        phase.stage === 'nodes' ? whenCephIsHealthy(scene, whenOthersAreReady(scene, step)) : step,
+      ),
 }));

@@ -154,7 +154,7 @@ export async function nothingLeft(desk: Desk): Promise<void> {
 export async function freshLab(
   name: string,
   hosts: readonly string[] = ['cp-0'],
-  more: Pick<LabSpec, 'disk'> = {},
+  more: Pick<LabSpec, 'disk' | 'dataDisks'> = {},
 ): Promise<Lab> {
   await labDown(name, () => undefined).catch(() => undefined);
   return labUp({ ...more, name, hosts: hosts.map((host) => ({ name: host })) }, () => undefined);

@@ -16,6 +16,8 @@ import { FILES } from '../../steps/base/places.ts';
 import { rejoinPhase } from '../../steps/preflight/rejoin-checks.ts';
 import type { Phase } from '../../steps/base/phase.ts';
 import type { Step } from '../../steps/base/step.ts';
+import { cephPurgePhases } from '../../steps/storage/removal.ts';
+import { wipePhases } from '../../steps/storage/wipe.ts';
 
 /** A sample host, for explanations and for runbooks that are created offline. */
 export function sampleFacts(node: Node): Facts {
@@ -136,6 +138,15 @@ const WITH_PLATFORM: Cluster = {
   platform: { loadBalancer: { addresses: ['10.0.0.240-10.0.0.250'] }, https: HTTPS },
 };
 
+const DISK = '/dev/disk/by-id/nvme-EXAMPLE_S4EW0001';
+
+/** Three control planes with a disk each. */
+const WITH_CEPH: Cluster = {
+  ...THREE_CONTROL_PLANES,
+  nodes: THREE_CONTROL_PLANES.nodes.map((node) => ({ ...node, workloads: true })),
+  platform: { storage: { engine: 'rook-ceph', disks: { 'cp-0': [DISK], 'cp-1': [DISK], 'cp-2': [DISK] } } },
+};
+
 /** Where a phase runs, in words: `every node`. */
 export function placeOf(phase: Phase): string {
   if (phase.stage === 'operator') return 'your own machine';
@@ -225,6 +236,12 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
     'platform.loadBalancer: hostNetwork',
     { ...SAMPLE_CLUSTER, platform: { loadBalancer: 'hostNetwork', https: { domain: 'apps.example.com' } } },
   ],
+  ['platform.storage.engine: rook-ceph', WITH_CEPH],
+  ['platform.storage.engine: local', { ...SAMPLE_CLUSTER, platform: { storage: { engine: 'local' } } }],
+  [
+    'platform.storage.volumeGroup',
+    { ...SAMPLE_CLUSTER, platform: { storage: { engine: 'local', volumeGroup: 'vg0' } } },
+  ],
   ['platform.managedBy', { ...SAMPLE_CLUSTER, platform: { managedBy: 'flux' } }],
   ['network.plugin: calico', network({ plugin: 'calico' })],
   ['network.plugin: cilium', network({ plugin: 'cilium', kubeProxy: 'replace' })],
@@ -302,6 +319,34 @@ function platformSteps(phases: readonly Phase[]): readonly ListedStep[] {
     };
     return phases.flatMap((phase) => phase.steps(scene).map((step) => ({ phase, step })));
   });
+}
+
+/** The steps that exist only when Ceph runs: for an old disk, an upgrade, the removal of a node, a wipe and a purge. */
+function cephSteps(): readonly ListedStep[] {
+  const [node] = WITH_CEPH.nodes;
+  if (node === undefined) return [];
+  const storage = ['OLD-UUID', 'UUID'].map((osd) => ({ path: DISK, osd }));
+  const facts: Facts = { ...sampleFacts(node), member: true, storage, kubernetes: { kubelet: '1.35.0' } };
+  const hosts = Object.fromEntries(WITH_CEPH.nodes.map(({ name }) => [name, facts]));
+  const scene = { cluster: WITH_CEPH, lock: sampleLock(WITH_CEPH), node, facts, hosts };
+  return [
+    ...PHASES.filter(({ id }) => ['upgrade-check', 'addons', 'storage'].includes(id)),
+    ...leavePhases({ name: 'worker-0', drained: true, despite: [], limit: 600 }),
+    ...wipePhases(
+      {
+        host: node.name,
+        device: '/dev/nvme1n1',
+        paths: [DISK],
+        bytes: 0,
+        type: 'nvme',
+        serial: 'S4EW0001',
+        state: 'ceph',
+        content: 'Ceph of this cluster',
+      },
+      'OLD-UUID',
+    ),
+    ...cephPurgePhases('- Namespace rook-ceph'),
+  ].flatMap((phase) => phase.steps(scene).map((step) => ({ phase, step })));
 }
 
 /** The steps of `node remove`, for a control plane because it has the most steps. */
@@ -419,7 +464,7 @@ export const additionalSteps: () => readonly AdditionalSteps[] = once(() => {
       ).filter(isNew),
     },
     { choice: 'landfall upgrade --rollback', steps: upgradeSteps(rollbackPhases('cp-0')).filter(isNew) },
-    { choice: 'landfall node remove', steps: removeSteps() },
+    { choice: 'landfall node remove', steps: removeSteps().filter(isNew) },
     { choice: 'landfall node replace', steps: replaceSteps() },
     { choice: 'landfall recover', steps: recoverSteps() },
     {
@@ -428,8 +473,9 @@ export const additionalSteps: () => readonly AdditionalSteps[] = once(() => {
     },
     {
       choice: 'landfall platform purge',
-      steps: platformSteps([purgePhase('cert-manager', '- Namespace cert-manager')]),
+      steps: platformSteps([purgePhase('cert-manager', '- Namespace cert-manager')]).filter(isNew),
     },
+    { choice: 'changes to a running Ceph', steps: cephSteps().filter(isNew) },
   ];
 });
 

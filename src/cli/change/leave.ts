@@ -13,6 +13,9 @@ import type { LeavingFlags } from '../arguments/node-flags.ts';
 import { compareWithApplied, printOthers, wouldUndoOthers } from './others.ts';
 import { lookOf } from '../terminal/look.ts';
 import { printMessage, withStatusLine } from '../terminal/talk.ts';
+import { disksOf } from '../../model/storage.ts';
+import { keptDataText } from '../../report/storage.ts';
+import { hasRoomForCopies } from '../../steps/storage/leave.ts';
 
 /** How long the cluster may take to notice that a host is down, in milliseconds. It usually takes less than a minute. */
 const MOST_UNNOTICED = 75_000;
@@ -29,6 +32,38 @@ const PODS_TEXT = {
     'the host is not part of the cluster; its pods start on other nodes after the node is deleted',
   away: () => 'the host does not answer; its pods start on other nodes after the node is deleted',
 } as const;
+
+function storageRows({
+  node,
+  rest,
+  facts,
+  state,
+  reading,
+  concerns,
+  despite,
+}: LeavePlan): readonly (readonly [string, string])[] {
+  // The concerns list the local volumes of a node that is drained.
+  const lost = concerns.some(({ kind }) => kind === 'volume') ? [] : reading.volumes;
+  const rows = lost.map(
+    ({ namespace, claim }) => ['volume', `${namespace}/${claim} is only on this host`] as const,
+  );
+  if (disksOf(rest, node.name).length === 0) return rows;
+  if (despite.includes('ceph'))
+    return [...rows, ['storage', 'Ceph is not checked, and keeps the OSDs of the node']];
+  const copies =
+    state === 'member'
+      ? 'Ceph first moves its data to the other nodes'
+      : 'Ceph restores the third copy on the other nodes';
+  return [
+    ...rows,
+    [
+      'storage',
+      hasRoomForCopies({ cluster: rest, hosts: facts })
+        ? copies
+        : 'Ceph has two copies until the new host has joined with empty disks',
+    ],
+  ];
+}
 
 /** The effects of removing a node, for the user to confirm. */
 function forecastText(plan: LeavePlan): string {
@@ -47,6 +82,7 @@ function forecastText(plan: LeavePlan): string {
           ] as const,
         ]),
     ['pods', PODS_TEXT[state](pods.length, limit)],
+    ...storageRows(plan),
     ...concerns.map(
       ({ kind, what, owner, by }) =>
         [
@@ -161,7 +197,7 @@ export async function confirmAndRemove(
     run: (options) => leave({ ...options, site }, plan),
     farewell: (state) =>
       lookOf(context, context.process.stdout, flags).spell(
-        `Removed ${name} from ${loaded.cluster.name}: ${count(state.end?.made ?? 0, 'step')} in ${span(state.end?.ms ?? 0)}.\n`,
+        `Removed ${name} from ${loaded.cluster.name}: ${count(state.end?.made ?? 0, 'step')} in ${span(state.end?.ms ?? 0)}.\n${keptDataText({ [name]: plan })}`,
       ),
   });
   return exit === 0 ? undefined : exit;

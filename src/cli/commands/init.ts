@@ -27,7 +27,8 @@ import { interview, type InterviewResult, type KnownValues } from '../interview/
 import { commandPrefix, folder, pathOf } from '../base/folder.ts';
 import { lookOf } from '../terminal/look.ts';
 import { clusterFile } from '../files/source.ts';
-import { printMessage } from '../terminal/talk.ts';
+import { printMessage, withStatusLine } from '../terminal/talk.ts';
+import { storageProposal } from '../interview/storage.ts';
 
 /** The flags of init. */
 export interface InitFlags {
@@ -232,8 +233,12 @@ export const init: Action<InitFlags> = async (context, flags, words) => {
       ? (virtualIp ??
         (await askVirtualAddress(io, (ip) => problemOf(given, withOtherNodes(alone, others, ip)))))
       : undefined;
-    const text = withOtherNodes(alone, others, virtual);
-    const { cluster } = readCluster(asText(given.file, text));
+    const withNodes = withOtherNodes(alone, others, virtual);
+    const { cluster } = readCluster(asText(given.file, withNodes));
+    const disks = (): Promise<string> => storageProposal({ cluster, file: pathOf(context, flags, file) });
+    const text =
+      withNodes +
+      (outcome.checked.is === 'read' ? await withStatusLine(context, flags, 'reading the disks', disks) : '');
     if (file === '-') context.process.stdout.write(text);
     else if (flags.force) replaceFile(file, text);
     else createFile(file, text);

@@ -29,6 +29,7 @@ export interface LabNameFlags {
 export interface LabUpFlags extends LabNameFlags, HostKindSpec {
   readonly host: readonly string[];
   readonly disk?: number;
+  readonly dataDisks?: number;
   readonly installTools: boolean;
 }
 
@@ -81,6 +82,7 @@ export const labUp: Action<LabUpFlags> = async (context, flags) => {
     },
     ...(flags.host.length === 0 ? {} : { hosts: flags.host.map((name) => ({ name })) }),
     ...(flags.disk === undefined ? {} : { diskGiB: flags.disk }),
+    ...(flags.dataDisks === undefined ? {} : { dataDisks: flags.dataDisks }),
   };
   try {
     if (flags.installTools) await ensureTools(true, view.on);

@@ -1,9 +1,10 @@
+import { withoutDisks } from '../../config/edit/edit.ts';
 import { withoutNode } from '../../config/edit/nodes.ts';
 import type { Loaded } from '../../config/load.ts';
 import type { Node } from '../../model/cluster.ts';
 import type { ExitCode } from '../../model/problem.ts';
 import { listed } from '../../report/words.ts';
-import { checkOddStays } from '../../run/leave-refusals.ts';
+import { checkCopiesStay, checkOddStays } from '../../run/leave-refusals.ts';
 import { choiceOf } from '../arguments/choice.ts';
 import type { Action } from '../arguments/command.ts';
 import { checkYesFlags, confirmAndRemove } from '../change/leave.ts';
@@ -26,8 +27,12 @@ export const nodeRemove: Action<LeaveFlags> = async (context, flags, names) => {
   checkYesFlags(context, flags, names, 'node remove');
   const byHand = `remove ${listed(names, 6)} from nodes: by hand`;
   const without = (text: string, gone: readonly Node[]): string | undefined =>
-    gone.reduce<string | undefined>((now, { name }) => now && withoutNode(now, name), text);
+    gone.reduce<string | undefined>(
+      (now, { name }) => now && withoutNode(withoutDisks(now, name), name),
+      text,
+    );
   checkOddStays(loaded.cluster, nodes);
+  checkCopiesStay(loaded.cluster, nodes);
   // Validates the final cluster.yaml before any node is removed.
   const next = editCluster(loaded, (text) => without(text, nodes), byHand);
   const exit = await withSite(loaded, async (site): Promise<ExitCode | undefined> => {

@@ -12,6 +12,9 @@ import { load } from '../files/source.ts';
 import { withSite } from '../hosts/site.ts';
 import { ask, requireCanAsk } from '../terminal/ask.ts';
 import { printMessage, withStatusLine } from '../terminal/talk.ts';
+import { ROOK_FOLDER } from '../../model/storage.ts';
+import { keptDataText } from '../../report/storage.ts';
+import { cephPurgePhases } from '../../steps/storage/removal.ts';
 
 /** The flags of platform purge. */
 export interface PurgeFlags {
@@ -29,6 +32,14 @@ function checkName(cluster: Cluster, name: string, confirmation: string = name):
           : `--yes names ${confirmation}, not ${name}`,
       why: 'the name is required so that you do not delete the wrong data',
       try: 'check the name',
+      exit: 2,
+    });
+  if (name === 'rook-ceph-cluster' || name === 'ceph-csi-drivers')
+    throw new Problem({
+      code: 'purge/name',
+      summary: `${name} cannot be purged alone`,
+      why: 'its objects are in the namespace of rook-ceph, and are deleted with it',
+      try: 'landfall platform purge rook-ceph',
       exit: 2,
     });
   if (releasesOf(cluster, cluster).some((release) => release.name === name))
@@ -49,7 +60,11 @@ export const platformPurge: Action<PurgeFlags> = async (context, flags, [name = 
   return withSite(loaded, async (site): Promise<ExitCode> => {
     const cluster = await withStatusLine(context, flags, 'checking the cluster', () => openCluster(site));
     const left = await cluster.read(purgeStep(cluster.scene, name, ''));
-    if (left === NO_DIFF) {
+    const { hosts } = cluster.scene;
+    const isCeph =
+      name === 'rook-ceph' &&
+      Object.values(hosts).some(({ storage }) => storage?.some(({ path }) => path === ROOK_FOLDER));
+    if (left === NO_DIFF && !isCeph) {
       printMessage(context, flags, `Nothing is left of ${name}.`);
       return 0;
     }
@@ -65,8 +80,8 @@ export const platformPurge: Action<PurgeFlags> = async (context, flags, [name = 
       command: 'platform purge',
       loaded,
       partial: true,
-      run: (options) => cluster.run(options, [purgePhase(name, left)]),
-      farewell: () => `Nothing is left of ${name}.\n`,
+      run: (options) => cluster.run(options, isCeph ? cephPurgePhases(left) : [purgePhase(name, left)]),
+      farewell: () => (isCeph ? `Deleted ${name}.\n${keptDataText(hosts)}` : `Nothing is left of ${name}.\n`),
     });
   });
 };

@@ -12,6 +12,7 @@ import { withSite } from '../hosts/site.ts';
 import { restorePort } from '../hosts/ssh-port.ts';
 import { load } from '../files/source.ts';
 import { printMessage, withStatusLine } from '../terminal/talk.ts';
+import { keptDataText } from '../../report/storage.ts';
 
 /** The flags of reset. */
 export interface ResetFlags {
@@ -25,10 +26,10 @@ function hostsOf(works: readonly Work[]): readonly string[] {
   return [...new Set(works.map((work) => work.host).filter((host) => host !== OPERATOR))];
 }
 
-function announcement(cluster: string, works: readonly Work[]): string {
+function announcement(cluster: string, works: readonly Work[], kept: string): string {
   const steps = works.reduce((n, work) => n + work.steps.length, 0);
   const hosts = listed(hostsOf(works), 6);
-  return `This destroys the cluster ${cluster} and all data in it. It undoes ${count(steps, 'step')} on ${hosts}.`;
+  return `This destroys the cluster ${cluster} and all ${kept === '' ? 'data' : 'objects'} in it. It undoes ${count(steps, 'step')} on ${hosts}.\n${kept}`.trimEnd();
 }
 
 /** Deletes the cluster and restores the hosts. */
@@ -45,7 +46,12 @@ export const reset: Action<ResetFlags> = async (context, flags) => {
       nodes.length === 0 || nodes.includes(host) || host === OPERATOR;
     const plan = { ...all, works: all.works.filter(meant), guards: all.guards.filter(meant) };
     const { works } = plan;
-    printMessage(context, flags, announcement(cluster.name, works));
+    const kept = keptDataText(
+      Object.fromEntries(
+        Object.entries(plan.facts).filter(([host]) => nodes.length === 0 || nodes.includes(host)),
+      ),
+    );
+    printMessage(context, flags, announcement(cluster.name, works, kept));
     if (!(await isConfirmed(context, flags, cluster.name, RESET))) {
       printMessage(context, flags, 'Nothing was changed.');
       return 2;
@@ -70,7 +76,7 @@ export const reset: Action<ResetFlags> = async (context, flags) => {
         const look = lookOf(context, context.process.stdout, flags);
         const took = span(state.end?.ms ?? 0);
         return look.spell(
-          `${cluster.name} was deleted from ${listed(hostsOf(works), 6)}: ${count(state.end?.made ?? 0, 'step')} undone in ${took}.\nCreate it again:   ${look.paint.command(`${commandPrefix(flags)} apply`)}\n`,
+          `${cluster.name} was deleted from ${listed(hostsOf(works), 6)}: ${count(state.end?.made ?? 0, 'step')} undone in ${took}.\n${kept}Create it again:   ${look.paint.command(`${commandPrefix(flags)} apply`)}\n`,
         );
       },
     });

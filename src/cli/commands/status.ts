@@ -24,6 +24,7 @@ import { withSite } from '../hosts/site.ts';
 import { load } from '../files/source.ts';
 import { printMessage, withStatusLine } from '../terminal/talk.ts';
 import { upgradeOutlook } from '../terminal/upgrade-outlook.ts';
+import { readStorageStatus } from '../../run/storage.ts';
 
 /** The flags of status. */
 export interface StatusFlags extends ChoiceFlags {
@@ -86,6 +87,7 @@ export const status: Action<StatusFlags> = async (context, flags) => {
           testAllConnections(site, found),
         )
       : undefined;
+    const storage = await readStorageStatus(site, found);
     const planes = controlPlanes(cluster).map(({ name }) => name);
     if (!flags.json) {
       stdout.write(
@@ -97,6 +99,7 @@ export const status: Action<StatusFlags> = async (context, flags) => {
           upgrade: await upgradeOutlook(loaded, found.plan),
           ...(met === undefined ? {} : { firewall: { mode, strangers: met } }),
           ...(answers === undefined ? {} : { pairs: { answers, planes } }),
+          ...(storage.length === 0 ? {} : { storage }),
           ...(last === undefined ? {} : { last }),
         }),
       );
@@ -110,6 +113,7 @@ export const status: Action<StatusFlags> = async (context, flags) => {
             ...(last === undefined ? {} : { lastRun: last }),
             ...(met === undefined ? {} : { strangers: met }),
             ...(answers === undefined ? {} : { pairs: answers }),
+            ...(storage.length === 0 ? {} : { storage }),
             ...(proven === undefined ? {} : { proof: proven.proof }),
           }),
         ),

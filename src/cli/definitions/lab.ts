@@ -39,6 +39,7 @@ export const labUp = command<LabUpFlags>({
       brief: 'Installer whose setup the new hosts have (default: debian)',
     },
     disk: countFlag('Size of each disk; uses only the space that is written (default: 16)', 'GIB'),
+    dataDisks: countFlag('Empty disks for each host, to try storage (default: none)', 'COUNT'),
     installTools: booleanFlag('Install the tools that the lab needs, with apt'),
   },
   load: async () => (await import('../commands/lab.ts')).labUp,

@@ -25,6 +25,7 @@ const CONCERNS = [
   'emptydir',
   'volume',
   'nowhere',
+  'ceph',
 ] as const satisfies readonly BlockingConcern[];
 
 /** @throws Error that lists the valid values. */

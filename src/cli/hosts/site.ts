@@ -38,7 +38,7 @@ async function labAccess(cluster: Cluster): Promise<LabAccess | undefined> {
 }
 
 /** How to reach a node. */
-export function targetOf(node: Node, loaded: Loaded, labConfig?: string): Target {
+export function targetOf(node: Node, loaded: Pick<Loaded, 'cluster' | 'file'>, labConfig?: string): Target {
   const { ssh } = loaded.cluster;
   const from = (path: string): string => pathFrom(loaded.file, path);
   const config = ssh.config === undefined ? labConfig : from(ssh.config);
@@ -54,7 +54,7 @@ export function targetOf(node: Node, loaded: Loaded, labConfig?: string): Target
 }
 
 /** How to reach all nodes, in their order. */
-export async function targets(loaded: Loaded): Promise<readonly Target[]> {
+export async function targets(loaded: Pick<Loaded, 'cluster' | 'file'>): Promise<readonly Target[]> {
   const access = await labAccess(loaded.cluster);
   return loaded.cluster.nodes.map((node) => targetOf(node, loaded, access?.config));
 }
@@ -136,7 +136,10 @@ export async function withSite<T>(loaded: Loaded, work: (site: Site) => Promise<
       );
       if (packages instanceof Problem) throw packages;
       const network = resolveNetwork(cluster, facts, held?.network);
-      const addons = held?.addons === undefined ? {} : { addons: held.addons };
+      const addons = {
+        ...(held?.addons && { addons: held.addons }),
+        ...(held?.cephSize && { cephSize: held.cephSize }),
+      };
       if (!('field' in network)) return withDefaults({ ...packages, network, ...addons }, held, facts);
       const { field, ...said } = network;
       throw new Problem({

@@ -4,11 +4,12 @@ import type { Problem } from '../../model/problem.ts';
 import { valueProblem } from '../form/page.ts';
 import { clusterFile } from '../schema/cluster.ts';
 import { type Draft, isWritten, listPaths, nodeAddresses, nodeTitle, textAt } from './draft.ts';
+import { checkStorage } from './storage.ts';
 
 /** Checks that the parts of the section `platform` fit together, and that its addresses are free. */
 export function checkPlatform(draft: Draft): readonly Problem[] {
   return isWritten(draft, ['platform'])
-    ? [...checkPool(draft), ...checkNeeds(draft), ...checkChartNames(draft)]
+    ? [...checkPool(draft), ...checkNeeds(draft), ...checkStorage(draft), ...checkChartNames(draft)]
     : [];
 }
 
@@ -108,6 +109,8 @@ function checkChartNames(draft: Draft): readonly Problem[] {
     'https-certificate',
     'manifests',
     'shared',
+    'ceph-status',
+    'lvm-class',
   ]);
   return listPaths(draft, ['platform', 'charts']).flatMap((chart) => {
     const name = textAt(draft, [...chart, 'name']);

@@ -51,6 +51,21 @@ export function withKubernetes(text: string, version: string): string | undefine
   return written === undefined ? undefined : splice(text, written.at.start, written.at.end, `"${version}"`);
 }
 
+/** Removes the disks of a node from a cluster.yaml, and changes nothing else. */
+export function withoutDisks(text: string, node: string): string {
+  const { tree } = readTree(asText('cluster.yaml', text));
+  const disks = tree && treeAt(tree, ['platform', 'storage', 'disks']);
+  const entry = disks?.is === 'map' ? disks.entries.get(node) : undefined;
+  if (disks === undefined || entry === undefined) return text;
+  const { start } = entry.key;
+  const end = text.slice(0, Math.max(entry.key.end, entry.value.at.end)).trimEnd().length;
+  if (text[disks.at.start] !== '{') return splice(text, lineStart(text, start), lineEnd(text, end), '');
+  const comma = /^\s*,\s*/.exec(text.slice(end))?.[0].length;
+  if (comma !== undefined) return splice(text, start, end + comma, '');
+  const before = text.slice(0, start).trimEnd();
+  return splice(text, before.endsWith(',') ? before.length - 1 : start, end, '');
+}
+
 function edited(text: string, tree: Tree, line: string): string {
   const eol = text.includes('\r\n') ? '\r\n' : '\n';
   const written = treeAt(tree, ['ssh', 'port']);

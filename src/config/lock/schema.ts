@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { ENCAPSULATIONS, NETWORK_PLUGINS } from '../../model/cluster.ts';
 import { MIN_POD_MTU, MAX_POD_MTU } from '../../model/pod-path.ts';
 import { CHART_VERSION } from '../schema/format.ts';
+import { CEPH_SIZES } from '../../model/storage.ts';
 
 const version = z
   .string()
@@ -100,6 +101,10 @@ export const lockFile = z.strictObject({
     )
     .exactOptional()
     .meta({ description: 'The source, the version and the checksum of each add-on.' }),
+  cephSize: z
+    .enum(CEPH_SIZES)
+    .exactOptional()
+    .meta({ description: 'The size that fitted the machines when Ceph was installed.' }),
   images: z
     .record(
       z.string().regex(REFERENCE),

@@ -33,6 +33,7 @@ export function lockText(lock: Lock): string {
       images: lock.network.images,
     },
     addons: lock.addons && sorted(lock.addons),
+    cephSize: lock.cephSize,
     images: sorted(lock.images),
   };
   return (

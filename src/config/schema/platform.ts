@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { ADDON_NAMES, type AddonName, MANAGERS } from '../../model/platform.ts';
 import { CHART_VERSION, DOMAIN, IPV4, NAME, PATH } from './format.ts';
 import { LABEL } from './nodes.ts';
+import { storage } from './storage.ts';
 
 const VERSION = { wanted: 'an exact version', format: 'three numbers: 6.9.2', examples: ['6.9.2'] };
 const SERVER = /^https:\/\/[\w.:-]{1,260}(\/[\w./~%+-]{0,300})?$/;
@@ -210,6 +211,10 @@ export const platform = z.strictObject({
   https: https
     .exactOptional()
     .meta({ description: 'Installs the Gateway API, Traefik and cert-manager.', byDefault: 'none' }),
+  storage: storage.exactOptional().meta({
+    description: 'Installs a default storage class, so that PersistentVolumeClaims get volumes.',
+    byDefault: 'none',
+  }),
   addons: addons
     .exactOptional()
     .meta({ description: 'Your changes to the add-ons that the sections above install.', byDefault: 'none' }),

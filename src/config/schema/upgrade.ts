@@ -67,7 +67,7 @@ export const upgrade = z.strictObject({
     .default([])
     .meta({
       description:
-        'The checks that do not block an upgrade: `add-ons`, `own-flags`, `removed-apis`, `webhooks`.',
+        'The checks that do not block an upgrade: `add-ons`, `own-flags`, `removed-apis`, `storage`, `webhooks`. With `storage`, reboots do not wait for Ceph either.',
       why: 'You may know more than a check does, for example that an add-on works with the new version.',
       byDefault: 'none',
       examples: [['add-ons']],

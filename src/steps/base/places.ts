@@ -10,6 +10,9 @@ export const BEFORE_UPGRADE = `${STATE_FOLDER}/before-upgrade`;
 /** The ports that sshd used before Landfall changed them, in one line. */
 export const SSH_NOTE = `${STATE_FOLDER}/ssh-ports`;
 
+/** A line `PATH` for each disk or folder that the cluster has taken for volumes, and a line `PATH UUID` for each OSD on a disk. */
+export const STORAGE_NOTE = `${STATE_FOLDER}/storage`;
+
 /**
  * State while sshd moves to another port. All users can read it, because any user may be the one who logs in. A reboot removes it.
  */

@@ -8,6 +8,7 @@ import type { Scene } from '../base/phase.ts';
 import { OWNER_FIELD, OWNER_OF } from './pod-owner.ts';
 import { TOLERATES_CORDON, TOLERATIONS } from './tolerations.ts';
 import type { Probe, Step } from '../base/step.ts';
+import { CEPH_NAMESPACE, usesCeph } from '../../model/storage.ts';
 
 /** Whether another node accepts ordinary pods. */
 export function hasOtherNode({ cluster, node, away = [] }: Scene): boolean {
@@ -33,11 +34,13 @@ function movable(scene: Scene): Shell {
   ];
   const path = `{range .items[*]}${fields.join('|')}{"\\n"}{end}`;
   const list = sh`${kubectl(scene)} get pods -A --field-selector ${`spec.nodeName=${scene.node.name}`} -o jsonpath=${path}`;
+  // Not all charts of Rook can label their pods as disposable.
+  const hasNoData = sh`($5 ~ /^$|^true:|:$/${usesCeph(scene.cluster) ? sh` || /^${CEPH_NAMESPACE} /` : sh``})`;
   // Fails when the API server does not answer: a missing answer does not mean that the node has no pods.
   return sh`
     list=$(${list}) && printf '%s\n' "$list" |
       awk -F '|' '${OWNER_OF}
-        $2 != "Succeeded" && $2 != "Failed" && $3 != "" && $3 != "DaemonSet" && $4 == "" && $5 ~ /^$|^true:|:$/ && !(${TOLERATES_CORDON}) { print $1, owner($6) }'`;
+        $2 != "Succeeded" && $2 != "Failed" && $3 != "" && $3 != "DaemonSet" && $4 == "" && ${hasNoData} && !(${TOLERATES_CORDON}) { print $1, owner($6) }'`;
 }
 
 const LONGER = 'or raise upgrade.drainTimeout in cluster.yaml';

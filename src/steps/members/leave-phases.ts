@@ -1,10 +1,14 @@
 import { controlPlanes } from '../../model/cluster.ts';
 import { nodeDeletionSteps, leaveSteps, type NodeRemoval } from './leave.ts';
-import type { Phase } from '../base/phase.ts';
+import type { Phase, Scene } from '../base/phase.ts';
+import { usesCeph } from '../../model/storage.ts';
+import { cephForgetStep, cephLeaveSteps } from '../storage/leave.ts';
 
 /** The phases before and after everything is undone on the host of a node that is removed. */
 export function leavePhases(leaving: NodeRemoval): readonly [before: Phase, after: Phase] {
   const on: Phase['on'] = (cluster) => controlPlanes(cluster).slice(0, 1);
+  const { name, drained, despite } = leaving;
+  const withCeph = ({ cluster }: Scene): boolean => usesCeph(cluster) && !despite.includes('ceph');
   return [
     {
       id: 'leave',
@@ -13,7 +17,10 @@ export function leavePhases(leaving: NodeRemoval): readonly [before: Phase, afte
       stage: 'seat',
       on,
       when: 'always',
-      steps: (scene) => leaveSteps(scene, leaving),
+      steps: (scene) => [
+        ...(withCeph(scene) ? cephLeaveSteps(scene, name, drained) : []),
+        ...leaveSteps(scene, leaving),
+      ],
     },
     {
       id: 'leave-end',
@@ -22,7 +29,10 @@ export function leavePhases(leaving: NodeRemoval): readonly [before: Phase, afte
       stage: 'seat',
       on,
       when: 'always',
-      steps: (scene) => nodeDeletionSteps(scene, leaving),
+      steps: (scene) => [
+        ...nodeDeletionSteps(scene, leaving),
+        ...(withCeph(scene) ? [cephForgetStep(scene, name)] : []),
+      ],
     },
   ];
 }

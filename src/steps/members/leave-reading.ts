@@ -7,6 +7,8 @@ import { lines, type Shell, sh } from '../../shell/sh.ts';
 import { etcdMembersProbe } from '../etcd/members.ts';
 import { kubectl } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
+import { usesCeph } from '../../model/storage.ts';
+import { cephRisks, poolsAtRisk } from '../storage/leave.ts';
 
 /** What the cluster reports before a node is removed. */
 export interface LeaveReading extends DrainReading {
@@ -51,6 +53,8 @@ const VOLUMES = table(
   '.spec.claimRef.name',
   '.spec.local.path',
   '.spec.nodeAffinity.required.nodeSelectorTerms[*].matchExpressions[*].values[*]',
+  '.spec.csi.driver',
+  '.spec.csi.volumeAttributes.pool',
 );
 const NODES = table(
   '.metadata.name',
@@ -75,6 +79,8 @@ export function leaveScript(scene: Scene, name: string): Shell {
     budgets: sh`${kube} get poddisruptionbudgets -A -o jsonpath=${BUDGETS}`,
     volumes: sh`${kube} get persistentvolumes -o jsonpath=${VOLUMES}`,
     members: etcdMembersProbe(scene).run,
+    // If Ceph does not answer, the step leave/copies waits for it.
+    ...(usesCeph(scene.cluster) && { ceph: sh`${cephRisks(scene, name)} || :` }),
   };
   // Each command has its own subshell: when one fails, the others still run.
   return lines(
@@ -117,7 +123,13 @@ export function parseLeave(output: string, host: string, name: string): LeaveRea
       .map((line) => line.split('\t'));
   const nodes = rows('nodes');
   const own = nodes.find(([node]) => node === name);
+  const ceph = answers.get('ceph');
+  const claimsIn = (pool: string): readonly string[] =>
+    rows('volumes').flatMap(([, namespace, claim, , , , own]) =>
+      own === pool ? [`${namespace}/${claim}`] : [],
+    );
   return {
+    ...(ceph && { pools: poolsAtRisk(ceph.text).map((pool) => ({ name: pool, claims: claimsIn(pool) })) }),
     members: voters,
     ...(own === undefined ? {} : { node: { ready: own[1] === 'True', address: own[4] ?? '' } }),
     room: nodes.some(
@@ -128,7 +140,10 @@ export function parseLeave(output: string, host: string, name: string): LeaveRea
     controllers: rows('controllers').map(controller),
     budgets: rows('budgets').map(budget),
     volumes: rows('volumes')
-      .filter(([, , , path = '', values = '']) => path !== '' && values.split(' ').includes(name))
+      .filter(
+        ([, , , path = '', values = '', driver]) =>
+          (path !== '' || driver === 'local.csi.openebs.io') && values.split(' ').includes(name),
+      )
       .map(([volume = '', namespace = '', claim = '']): LocalVolume => ({ name: volume, namespace, claim })),
   };
 }

@@ -7,6 +7,7 @@ import { apiQuery, kubectl, API_NOT_ANSWERING } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
 import { TOLERATES_CORDON, TOLERATIONS } from '../kinds/tolerations.ts';
 import type { Clue, Step } from '../base/step.ts';
+import { CEPH_NAMESPACE, usesCeph } from '../../model/storage.ts';
 
 /** How a node is removed. */
 export interface NodeRemoval {
@@ -111,6 +112,7 @@ function drained(scene: Scene, { name, despite, limit }: NodeRemoval): Step {
       esac`,
     want: 'no pods to move',
     make: sh`
+      ${usesCeph(scene.cluster) ? sh`${kube} -n ${CEPH_NAMESPACE} label --overwrite pods --field-selector ${`spec.nodeName=${name}`} ${`${DISPOSABLE}=true`}` : sh``}
       ${drain} --pod-selector ${`${DISPOSABLE}=true`} --delete-emptydir-data
       ${drain}`,
     clues: DRAIN_CLUES,

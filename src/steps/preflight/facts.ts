@@ -19,6 +19,7 @@ import {
   OPTIONAL_FILES,
   RECOVERY,
   SSH_NOTE,
+  STORAGE_NOTE,
   UPGRADE_NOTE,
   UPSTREAM,
 } from '../base/places.ts';
@@ -95,6 +96,7 @@ const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
     ${keyNames} | sed 's/^/key /'`,
   plugin_files: sh`sha256sum ${UPSTREAM}/*.yaml`,
   addons: sh`if [ -d ${ADDON_FILES} ]; then echo yes; fi`,
+  storage: sh`while read -r path osd; do if [ -e "$path" ]; then echo "there $path $osd"; else echo "missing $path $osd"; fi; done <${STORAGE_NOTE}`,
   keepalived: sh`if [ -e ${ENDPOINT_FILES.keepalived} ]; then echo yes; fi`,
   firewall: sh`for path in ${OPTIONAL_FILES.firewall} ${`${FIREWALL_STATE}/armed`}; do if [ -e "$path" ]; then echo yes; break; fi; done`,
   ssh: sh`
@@ -313,10 +315,19 @@ export function parseFacts(output: string): Facts {
     ...(text('plugin_files') === '' ? {} : { pluginFiles: pairs(text('plugin_files')).map(([sum]) => sum) }),
     ...settings(text('settings')),
     ...(text('addons') === 'yes' ? { addons: true as const } : {}),
+    ...storage(text('storage')),
     ...(text('keepalived') === 'yes' ? { keepalived: true as const } : {}),
     ...(text('firewall') === 'yes' ? { firewall: true as const } : {}),
     ...availability(facts, osFamilyOf({ os: os('ID') })),
   };
+}
+
+function storage(text: string): Pick<Facts, 'storage'> {
+  const entries = pairs(text).map(([state, rest]) => {
+    const [path = '', osd = ''] = rest.split(' ');
+    return { path, ...(osd !== '' && { osd }), ...(state === 'missing' && { isMissing: true as const }) };
+  });
+  return entries.length === 0 ? {} : { storage: entries };
 }
 
 function settings(text: string): Pick<Facts, 'defaults' | 'encryptionKeys'> {

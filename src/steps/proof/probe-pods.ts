@@ -15,14 +15,14 @@ export const TEST_NAMESPACE: KubernetesObject = {
 /** The late value that passes the NodePort from the cluster to this machine. */
 export const NODE_PORT = 'proof-node-port';
 
-const WEB_IMAGE = 'docker.io/library/nginx:1.28.0';
+export const WEB_IMAGE = 'docker.io/library/nginx:1.28.0';
 /** The image that Kubernetes uses for its own tests; the tag is that of version 1.36. */
 const CLIENT_IMAGE = 'registry.k8s.io/e2e-test-images/agnhost:2.63.0';
 
 export const SERVICES = 'https://kubernetes.io/docs/concepts/services-networking/service/';
 
 /** The service account of the test pods. A new namespace gets its default account only after a moment, and rejects pods until then. */
-const ACCOUNT = 'proof';
+export const ACCOUNT = 'proof';
 
 export const DNS_CLUES: readonly Clue[] = [
   {

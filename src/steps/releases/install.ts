@@ -71,8 +71,16 @@ const SHOW_CHANGES = sh`
   fi
   ${SHOW_DELETIONS} "$dir/stale"`;
 
+/** Restores the fields with default values that an operator has dropped. Otherwise the next plan would show them as changes. */
+function applyAgain(group: string): Shell {
+  return sh`
+    grep ${`^${group}/`} "$dir/rest" | ${AS_JSON} >"$dir/again"
+    kube wait --for 'jsonpath={.metadata.finalizers[0]}' --timeout=120s -f "$dir/again" >/dev/null
+    put <"$dir/again"`;
+}
+
 /** Applies the objects. Their kinds are recorded first, so that an interrupted installation can be removed too. */
-function applyChanges({ name, namespace, podSecurity, source }: Release): Shell {
+function applyChanges({ name, namespace, podSecurity, source, rewritten }: Release): Shell {
   const metadata = {
     name: `landfall-release-${name}`,
     namespace: 'kube-system',
@@ -106,6 +114,7 @@ function applyChanges({ name, namespace, podSecurity, source }: Release): Shell 
       ${HOOK_FUNCTION}
       hooks "pre-$event"`)}
     [ ! -s "$dir/rest" ] || ${AS_JSON} "$dir/rest" | put
+    ${rewritten === undefined ? sh`` : applyAgain(rewritten)}
     ${ifChart(sh`hooks "post-$event"`)}
     rows=$(cat "$dir/stale")
     ${DELETE_ALL_BUT_DATA}

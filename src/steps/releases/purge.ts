@@ -20,8 +20,12 @@ function leftovers(name: string): Shell {
     done) || exit 1`;
 }
 
-/** Nothing is left of a release. @param confirmed what `read` printed when the user was asked. Nothing else is deleted. */
-export function purgeStep(scene: Scene, name: string, confirmed: string): Step {
+/**
+ * Nothing is left of a release.
+ * @param confirmed what `read` printed when the user was asked. Nothing else is deleted.
+ * @param prepare runs right before the deletion.
+ */
+export function purgeStep(scene: Scene, name: string, confirmed: string, prepare: Shell = sh``): Step {
   const found = sh`
     ${releaseFunctions(scene)}
     ${leftovers(name)}`;
@@ -43,6 +47,7 @@ export function purgeStep(scene: Scene, name: string, confirmed: string): Step {
         if printf '%s\n' ${confirmed} now "$left" | awk '$0 == "now" { now = 1; next } !now { seen[$0] } !($0 in seen)' | grep .; then
           echo 'these objects are new'; exit 1
         fi
+        ${prepare}
         ${deleteRows(sh`1`)}
         kube -n kube-system delete configmaps -l ${`${RECORD_LABEL}=${name}`}
       )`,
@@ -57,8 +62,8 @@ export function purgeStep(scene: Scene, name: string, confirmed: string): Step {
   };
 }
 
-/** The only phase of `landfall platform purge`. */
-export function purgePhase(name: string, confirmed: string): Phase {
+/** The phase of `landfall platform purge`. */
+export function purgePhase(name: string, confirmed: string, prepare?: Shell): Phase {
   return {
     id: 'purge',
     title: `Delete the data of ${name}`,
@@ -66,6 +71,6 @@ export function purgePhase(name: string, confirmed: string): Phase {
     stage: 'seat',
     on: controlPlanes,
     when: 'always',
-    steps: (scene) => [purgeStep(scene, name, confirmed)],
+    steps: (scene) => [purgeStep(scene, name, confirmed, prepare)],
   };
 }

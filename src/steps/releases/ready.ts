@@ -32,7 +32,7 @@ export function workloadsProbe(scene: Scene): Probe {
 }
 
 /** All pods of a release are up to date and ready. Pods on nodes that are down count as ready, while one other is. */
-export function readyStep(scene: Scene, { name, namespace, podSecurity }: Release): Step {
+export function readyStep(scene: Scene, { name, namespace, podSecurity, startsWithin = 300 }: Release): Step {
   // Another tool may have removed the label.
   const isByNamespace = isHandedOver(scene.cluster.platform) && podSecurity !== undefined;
   return {
@@ -54,7 +54,7 @@ export function readyStep(scene: Scene, { name, namespace, podSecurity }: Releas
       printf '%s\n' "$said" | sed -n 's#^[A-Za-z]* \([a-z0-9-]*\)/.* up to date$#\1#p' | sort -u |
         while read -r namespace; do probe hindrances | sed -n "s#^$namespace/[^|]*|##p"; done`,
     want: 'all ready',
-    within: 300,
+    within: startsWithin,
     awaits: `the pods of ${name} to be ready`,
     clues: [
       {

@@ -30,6 +30,10 @@ export interface Release {
   readonly namespace: string;
   /** The Pod Security Standard of the namespace. With it, the namespace is part of the release. */
   readonly podSecurity?: 'restricted' | 'privileged';
+  /** An API group whose operator rewrites each new object when it adds its finalizer. These objects are applied once more after that. */
+  readonly rewritten?: string;
+  /** Seconds for its pods to start, if its images are large. */
+  readonly startsWithin?: number;
   readonly source: Chart | UpstreamFile | { readonly is: 'objects'; readonly text: string };
 }
 

@@ -11,6 +11,7 @@ import {
   releaseProbes,
   SHOW_DELETIONS,
 } from './objects.ts';
+import { dataPlaces } from '../../model/storage.ts';
 
 /** Releases that are not in cluster.yaml have no objects left, except those that can hold data. */
 export function removalStep(scene: Scene, wanted: readonly string[]): Step {
@@ -18,6 +19,7 @@ export function removalStep(scene: Scene, wanted: readonly string[]): Step {
     ${releaseFunctions(scene)}
     removed=$(probe records | awk -F '|' -v wanted=${` ${wanted.join(' ')} `} 'NF > 1 && !index(wanted, " " $1 " ") { print $1 }')
     rows=$(for name in $removed; do owned "$name" || exit 1; done) || exit 1`;
+  const kept = dataPlaces(scene.hosts);
   return {
     id: 'addons/removed',
     title: 'Remove add-ons that cluster.yaml no longer has',
@@ -28,6 +30,7 @@ export function removalStep(scene: Scene, wanted: readonly string[]): Step {
       (
         ${found}
         printf '%s\n' "$rows" | ${SHOW_DELETIONS} | grep . || echo ${NO_DIFF}
+        ${kept.length === 0 ? sh`` : sh`case $rows in *'|StorageClass|'*) printf '  the data of volumes stays on %s\n' ${kept} ;; esac`}
       )`,
     want: NO_DIFF,
     make: sh`

@@ -20,6 +20,7 @@ import { drainSteps, installPackages, restartSteps, UPDATED } from './node.ts';
 import { downloaded, kubeadmPackage } from './prepare.ts';
 import { packageVersions, SAVED_VERSIONS, UPGRADED_FILES } from './saved.ts';
 import { stopNode, STOPPED } from './stop.ts';
+import { whenCephIsHealthy } from '../members/wait-for-ceph.ts';
 
 /** The check that says whether a control plane can still go back. */
 export const ROLLBACK_POSSIBLE = 'rollback/possible';
@@ -47,7 +48,10 @@ export function rollbackPhases(name: string): readonly Phase[] {
       stage: 'nodes',
       on,
       when: 'always',
-      steps: (scene) => rollbackSteps(scene).map((step) => whenOthersAreReady(scene, withApiRetry(step))),
+      steps: (scene) =>
+        rollbackSteps(scene).map((step) =>
+          whenCephIsHealthy(scene, whenOthersAreReady(scene, withApiRetry(step))),
+        ),
     },
     {
       id: 'rollback-end',

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Desk, landfall, nothingLeft, put, said, well } from '../harness.ts';
 import { eventually } from '../live.ts';
@@ -19,7 +21,7 @@ export async function httpsCluster(name: string): Promise<HttpsCluster> {
 
 /** Sets or removes the section `platform`. */
 export function setPlatform(place: Desk, platform?: object): void {
-  const rest = filesOf(place)[0]?.replace(/^platform:[^]*/m, '');
+  const rest = readFileSync(join(place.dir, 'cluster.yaml'), 'utf8').replace(/^platform:[^]*/m, '');
   put(
     place,
     'cluster.yaml',

@@ -28,7 +28,8 @@ const NETWORK_PLUGINS: typeof ADD_ONS = [
 function selection({ cluster: { platform } }: Scene): Shell {
   if (platform === undefined || isHandedOver(platform)) return sh`-A`;
   const own = ADDON_NAMES.filter((name) => platform.addons?.[name]?.version === undefined);
-  return sh`-A -l ${`${RELEASE_LABEL} notin (${own.join(',')})`}`;
+  // The daemons of Ceph have the image of Rook too, but not the label of its release.
+  return sh`-A -l ${`${RELEASE_LABEL} notin (${own.join(',')}),!rook_cluster`}`;
 }
 
 /** The known add-ons in the cluster support the new version. */

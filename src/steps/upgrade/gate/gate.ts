@@ -7,6 +7,8 @@ import { certificates, diskSpace, ownFlags } from './host.ts';
 import { removedApis } from './removed-apis.ts';
 import { removedOnHost, removedInCluster } from './removed-settings.ts';
 import { budgets, interruptions, webhooks } from './workloads.ts';
+import { usesCeph } from '../../../model/storage.ts';
+import { healthyStep } from '../../storage/health.ts';
 
 /** Checks the cluster before an upgrade disturbs any node, and finds all that would stop it halfway. */
 export function clusterGateSteps(scene: Scene): readonly Step[] {
@@ -17,6 +19,7 @@ export function clusterGateSteps(scene: Scene): readonly Step[] {
     versionSkew(scene),
     etcdHealth(scene),
     sameNetworks(scene),
+    ...cephHealth(scene),
     // With one node for workloads, all of them stop, whatever their replicas and budgets are. The plan says so.
     ...(workloadNodes(scene.cluster) > 1 ? [budgets(scene), interruptions(scene)] : []),
     webhooks(scene),
@@ -24,6 +27,15 @@ export function clusterGateSteps(scene: Scene): readonly Step[] {
     removedInCluster(scene),
     addOns(scene),
   ]);
+}
+
+function cephHealth(scene: Scene): readonly Step[] {
+  const isInstalled = Object.values(scene.hosts).some(({ storage }) =>
+    storage?.some(({ osd }) => osd !== undefined),
+  );
+  const why =
+    'Each node stops during its upgrade. If another copy is missing at that time, volumes stop too.';
+  return usesCeph(scene.cluster) && isInstalled ? [healthyStep(scene, { id: 'upgrade/storage', why })] : [];
 }
 
 /** The same for the files of each host. */

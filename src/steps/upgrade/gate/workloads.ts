@@ -7,6 +7,7 @@ import type { Step } from '../../base/step.ts';
 import { OWNER_FIELD, OWNER_OF } from '../../kinds/pod-owner.ts';
 import { PROOF_NAMESPACE } from '../../proof/probe-pods.ts';
 import { clusterCheck, SETTLING } from './list-check.ts';
+import { CEPH_NAMESPACE, usesCeph } from '../../../model/storage.ts';
 
 /** The selector of a budget as kubectl takes it, with a final comma. A Go template. */
 const SELECTOR = [
@@ -99,7 +100,7 @@ export function interruptions(scene: Scene): Step {
       name: 'interrupted',
       run: sh`
         list=$(${kubectl(scene, 120)} get pods -A -l ${`${DISPOSABLE}!=true`} --field-selector 'status.phase!=Succeeded,status.phase!=Failed' -o jsonpath=${path}) || exit 1
-        printf '%s\n' "$list" | awk -F '|' -v allowed=${[...OWN, ...mayInterrupt].join(' ')} -v emptyDir=${emptyDir} '${OWNER_OF}
+        printf '%s\n' "$list" | awk -F '|' -v allowed=${[...OWN, ...(usesCeph(scene.cluster) ? [`${CEPH_NAMESPACE}/*`] : []), ...mayInterrupt].join(' ')} -v emptyDir=${emptyDir} '${OWNER_OF}
           BEGIN { n = split(allowed, each, " "); for (i = 1; i <= n; i++) may[each[i]] = 1 }
           NF < 3 || $2 != "" { next }
           { who = owner($1); split(who, w, "[ /]") }

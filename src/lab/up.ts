@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import pMap from 'p-map';
 import { makeFolder } from '../files/folder.ts';
@@ -20,6 +20,7 @@ import { locked } from './lock.ts';
 import { ensureTools, type Machine, readMachine, requireRoot } from './machine.ts';
 import { networkUp } from './network.ts';
 import { depotDir, labDir, RUN_DIR } from './place.ts';
+import { requireRoom } from './room.ts';
 import { claimedLabs, claimMachine } from './settings.ts';
 import { checkName, DEFAULT_LAB, type Lab, type LabSpec, placeHosts, subnet } from './spec.ts';
 import { sweepStrays } from './sweep.ts';
@@ -30,7 +31,7 @@ const DISK_GIB = 16;
 /**
  * Starts a lab: creates missing parts, starts stopped ones, and leaves running ones unchanged. An existing lab keeps its hosts, and new
  * ones are added. Returns after a login to every requested host has worked. Throws `lab/root`, `lab/tools`, `lab/busy`, `lab/elsewhere`,
- * `lab/forward`, `lab/boot` and the errors of building an image.
+ * `lab/room`, `lab/forward`, `lab/boot` and the errors of building an image.
  */
 export async function labUp(spec: LabSpec, on: OnLabEvent): Promise<Lab> {
   const machine = readMachine();
@@ -69,6 +70,8 @@ async function bringUp(name: string, spec: LabSpec, machine: Machine, on: OnLabE
   };
   const lab = labOf(file);
   makeFolder(lab.dir, 0o700);
+  const { bavail, bsize } = await statfs(lab.dir);
+  requireRoom(lab.dir, bavail * bsize, file.hosts.length - (before?.hosts.length ?? 0));
   writeLabFile(file);
   await claimMachine(name, lab.dir);
 

@@ -149,7 +149,7 @@ function majority({ ballot, survivors }: Loss): Problem {
       ...(stopped.length === 0 ? [] : [`etcd does not run on ${stopped.join(', ')}`]),
     ].join('\n'),
     why: 'when these members run and reach each other, no data are lost; a recovery keeps only the data of one of them',
-    try: 'on these hosts: systemctl start crio kubelet, and allow TCP 2379 and 2380 between them; then landfall apply. If their data are damaged: landfall recover --despite majority',
+    try: 'on these hosts, start the container runtime and kubelet, and allow TCP 2379 and 2380 between them; then landfall apply. If their data are damaged: landfall recover --despite majority',
     exit: 5,
   });
 }

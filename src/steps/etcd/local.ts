@@ -1,5 +1,6 @@
 import { type Shell, sh } from '../../shell/sh.ts';
 import { RECOVERY } from '../base/places.ts';
+import { CONTAINER_RUNTIMES } from '../runtime/runtimes.ts';
 
 /** The parts of a control plane that kubelet starts from manifests, by the names of those files. */
 export const PARTS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
@@ -22,7 +23,9 @@ export function localEtcdctl(node: string, seconds = 5): Shell {
 
 /** Patterns for the copies of a program in the images on this host. */
 export function inImages(program: string): Shell {
-  return sh`/var/lib/containers/storage/overlay/*/diff/usr/local/bin/${program} /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots/*/fs/usr/local/bin/${program}`;
+  return Object.values(CONTAINER_RUNTIMES)
+    .map(({ layers }) => sh`${layers}/usr/local/bin/${program}`)
+    .reduce((all, one) => sh`${all} ${one}`);
 }
 
 /**

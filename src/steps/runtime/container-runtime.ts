@@ -45,6 +45,8 @@ export interface ContainerRuntime {
 
   /** Where it stores images. */
   readonly store: string;
+  /** A pattern for the folders with the unpacked layers of its images. */
+  readonly layers: Shell;
   readonly diskUse: readonly DiskUse[];
   /** The folders that only it uses. */
   readonly folders: readonly string[];

@@ -243,6 +243,7 @@ export const CONTAINERD: ContainerRuntime = {
     try: 'containerd config dump | grep disabled_plugins; ctr plugins ls | grep cri; journalctl -u containerd -n 50',
   },
   store: '/var/lib/containerd',
+  layers: sh`/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots/*/fs`,
   diskUse: [
     {
       path: '/var/lib/containerd/io.containerd.snapshotter.v1.overlayfs',

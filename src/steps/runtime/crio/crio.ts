@@ -176,6 +176,7 @@ export const CRIO: ContainerRuntime = {
     try: 'systemctl status crio; check whether containerd is configured to use this socket',
   },
   store: STORE,
+  layers: sh`${STORE}/overlay/*/diff`,
   diskUse: [
     { path: `${STORE}/overlay`, holds: 'images', room: 920, inodes: 4000, goesOn: 'much' },
     { path: '/var/tmp', holds: 'images while they are pulled', room: 256, inodes: 100 },

@@ -182,7 +182,14 @@ test('with a fourth node, node remove moves the data first, and says what stays 
   expect(filesOf(site.place)[0]).not.toContain('worker-1');
   await powerCut(NAME, 'worker-1');
   await apply();
+  // Rook 1.20 replaces the monitor of a deleted node at once. The older one of the lab would wait for twenty minutes.
+  const failOverAfter = (timeout: string | null): Promise<string> =>
+    site.kube(
+      `-n rook-ceph patch cephcluster rook-ceph --type merge -p '${JSON.stringify({ spec: { healthCheck: { daemonHealth: { mon: { timeout } } } } })}'`,
+    );
+  await failOverAfter('30s');
   await awaitCopies(site);
+  await failOverAfter(null);
   await expectDiary(site, synced);
 });
 

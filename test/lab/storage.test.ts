@@ -194,6 +194,11 @@ test('with a fourth node, node remove moves the data first, and says what stays 
 });
 
 test('upgrade waits for Ceph before each node', async () => {
+  // Rook's report and its disruption budgets follow the new monitor with a delay.
+  await awaitText(
+    async () => (await well(site.place, 'upgrade', '--to', '1.37', '--gate')).stdout,
+    /Nothing is in the way/,
+  );
   const running = live(site.place, NAME, 'upgrade', '--to', '1.37', '--yes');
   const ended = await running.ended;
   expect(ended.status, said(ended)).toBe(0);

@@ -7,12 +7,14 @@ import { endpointChange, type EndpointChange } from '../../plan/move.ts';
 import { isEmpty, type Plan } from '../../plan/plan.ts';
 import { eventLine } from '../../report/json.ts';
 import { planText } from '../../report/plan.ts';
+import { printable } from '../../report/width.ts';
 import { count } from '../../report/words.ts';
 import { apply } from '../../run/apply.ts';
 import { EVENT_FORMAT } from '../../run/event.ts';
 import { quorumLost } from '../../run/quorum-lost.ts';
 import { type Site, survey as surveyHosts, type Survey } from '../../run/survey.ts';
 import { isPartial } from '../arguments/choice.ts';
+import { keptDataLines } from '../../steps/releases/removal.ts';
 import type { Context } from '../base/context.ts';
 import type { GlobalFlags } from '../base/flags.ts';
 import { commandPrefix } from '../base/folder.ts';
@@ -146,6 +148,10 @@ async function applyPlan(context: Context, flags: Flags, confirmed: ConfirmedReq
     },
   });
   if (exit === 0) confirmed.onApplied?.();
+  // With --yes, the user has not seen the plan that says so.
+  const kept = exit === 0 ? keptDataLines(survey.plan.hosts.flatMap(({ findings }) => findings)) : [];
+  if (kept.length > 0)
+    printMessage(context, flags, printable(['Storage was removed:', ...kept].join('\n  ')));
   if (exit === 0 && move !== undefined)
     printMessage(
       context,

@@ -13,6 +13,16 @@ import {
 } from './objects.ts';
 import { dataPlaces } from '../../model/storage.ts';
 
+const DATA_STAYS = 'the data of volumes stays on';
+
+/** The lines of a plan that say where the data of removed storage stays. */
+export function keptDataLines(
+  findings: readonly { readonly step: string; readonly reading: string }[],
+): readonly string[] {
+  const reading = findings.find(({ step }) => step === 'addons/removed')?.reading ?? '';
+  return reading.split('\n').flatMap((line) => (line.startsWith(`  ${DATA_STAYS} `) ? [line.trim()] : []));
+}
+
 /** Releases that are not in cluster.yaml have no objects left, except those that can hold data. */
 export function removalStep(scene: Scene, wanted: readonly string[]): Step {
   const found = sh`
@@ -30,7 +40,7 @@ export function removalStep(scene: Scene, wanted: readonly string[]): Step {
       (
         ${found}
         printf '%s\n' "$rows" | ${SHOW_DELETIONS} | grep . || echo ${NO_DIFF}
-        ${kept.length === 0 ? sh`` : sh`case $rows in *'|StorageClass|'*) printf '  the data of volumes stays on %s\n' ${kept} ;; esac`}
+        ${kept.length === 0 ? sh`` : sh`case $rows in *'|StorageClass|'*) printf ${`  ${DATA_STAYS} %s\\n`} ${kept} ;; esac`}
       )`,
     want: NO_DIFF,
     make: sh`

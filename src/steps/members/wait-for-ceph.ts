@@ -8,6 +8,9 @@ import { REBOOT_NOTE } from '../host/reboot.ts';
 import { cephReport, HEALTH_CLUES } from '../storage/health.ts';
 import { REPLACEMENT_NOTE } from './exchange-drain.ts';
 
+/** osd, mon, mds and mgr. pgrep prints a warning for a pattern of more than 15 characters. */
+const DAEMONS = 'ceph-[mo]..';
+
 /** How often the report is read, five seconds apart: for half an hour. */
 const ROUNDS = 360;
 
@@ -27,7 +30,7 @@ export function whenCephIsHealthy(scene: Scene, step: Step): Step {
   return {
     ...step,
     make: sh`
-      if pgrep -x 'ceph-(osd|mon|mds|mgr)' >/dev/null && [ ! -e ${UPGRADE_NOTE} ] && [ ! -e ${REBOOT_NOTE} ] && [ ! -e ${REPLACEMENT_NOTE} ]; then
+      if pgrep -x ${DAEMONS} >/dev/null && [ ! -e ${UPGRADE_NOTE} ] && [ ! -e ${REBOOT_NOTE} ] && [ ! -e ${REPLACEMENT_NOTE} ]; then
         asked=$(date +%s) round=0 told=
         while problems=$(
           ${cephReport(scene, sh`"@$asked"`)} | sed -n 's/^problem //p'

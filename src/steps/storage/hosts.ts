@@ -65,10 +65,14 @@ export function takeStorageSteps(scene: Scene): readonly Step[] {
   ];
 }
 
-/** Stops the pods that have volumes of Ceph, and unmounts these. Once Ceph has stopped, an unmount would never end. */
+/**
+ * Stops the pods that have volumes of Ceph, and unmounts these. Once Ceph has stopped, an unmount would never end. Nor would
+ * kubelet, which also looks at mounts that no pod uses.
+ */
 const UNMOUNT_VOLUMES = sh`
-  mounts() { awk '($3 ~ /^(ceph|fuse[.]ceph-fuse)$/ || $1 ~ /^[/]dev[/]rbd/) && $2 ~ /[/](kubernetes[.]io[~/]|volume-subpaths[/])/ { print $2 }' /proc/mounts | sort -r; }
-  if [ -n "$(mounts)" ]; then
+  of_ceph() { awk '$3 ~ /^(ceph|fuse[.]ceph-fuse)$/ || $1 ~ /^[/]dev[/]rbd/ { print $2 }' /proc/mounts; }
+  mounts() { of_ceph | grep -E '/(kubernetes[.]io[~/]|volume-subpaths/)' | sort -r; }
+  if [ -n "$(of_ceph)" ]; then
     systemctl stop kubelet
     mounts | sed -n 's#.*/pods/\([^/]*\)/.*#\1#p' | sort -u | while read -r pod; do
       crictl ps -q --label "io.kubernetes.pod.uid=$pod" | xargs -r crictl stop --timeout 30 || :

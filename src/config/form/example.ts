@@ -43,9 +43,18 @@ function lineWith(path: Path, value: string): string {
   return typeof key === 'number' ? `- ${value}` : `${key}: ${value}`;
 }
 
+function inOneLine(value: unknown): string {
+  if (typeof value === 'string') return scalar(value);
+  if (Array.isArray(value)) return `[${value.map(inOneLine).join(', ')}]`;
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  return `{ ${Object.entries(value)
+    .map(([key, one]) => lineWith([key], inOneLine(one)))
+    .join(', ')} }`;
+}
+
 function exampleValue(page: Page, path: Path): string {
   const [first] = (notesAt(page.schema, path).examples ?? []) as readonly unknown[];
-  if (first !== undefined) return typeof first === 'string' ? scalar(first) : `${first}`;
+  if (first !== undefined) return inOneLine(first);
   const schema = schemaAt(page.schema, path);
   const inner = schema && bare(schema);
   if (inner instanceof z.ZodArray) return `[${exampleValue(page, [...path, 0])}]`;

@@ -147,7 +147,7 @@ const LABS_AT_ONCE = 3;
 /** What the depot needs for the lab tests of this run: upgrades need several versions. */
 function depotContents(): readonly string[] {
   if (labFiles !== undefined)
-    return ['--containerd', '--storage', '--kubernetes', '1.37.3,1.36.3,1.36.1,1.35.4'];
+    return ['--containerd', '--logging', '--kubernetes', '1.37.3,1.36.3,1.36.1,1.35.4'];
   return inCi ? ['--addons', '--kubernetes', '1.37.3,1.36.3'] : [];
 }
 

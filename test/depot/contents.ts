@@ -6,6 +6,7 @@ import { crun } from './crun.ts';
 import { debian, debianForHosts } from './debian.ts';
 import { etcdImage } from './etcdImage.ts';
 import type { ImageParts } from './image.ts';
+import { loggingImages } from './logging.ts';
 import { networkPoliciesImage } from './networkPolicies.ts';
 import { agnhostImage, flannelImages, pauseImages } from './images.ts';
 import { kubernetesImages } from './kubernetesImages.ts';
@@ -77,7 +78,7 @@ export function partsOf(contents: Contents): readonly Recipe[] {
  */
 export function contentsFor(
   versions: readonly string[],
-  more: { readonly containerd?: boolean; readonly addons?: boolean; readonly storage?: boolean } = {},
+  more: { readonly [Part in 'containerd' | 'addons' | 'storage' | 'logging']?: boolean } = {},
 ): Contents {
   const unknown = versions.find((version) => !releases.some(({ kubernetes }) => kubernetes === version));
   if (unknown !== undefined)
@@ -145,6 +146,7 @@ export function contentsFor(
       ...(more.storage === true ? [storageCharts] : []),
     ],
     images: [
+      ...(more.logging === true ? [loggingImages(shared.debian)] : []),
       ...(more.storage === true ? [storageImages(shared.debian), localPathChart] : []),
       ...(more.addons === true ? [addonImages(shared.debian, one(controllers()))] : []),
       ...chosen.map((release) => kubernetesImages(release, parts(release))),

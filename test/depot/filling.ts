@@ -26,6 +26,8 @@ export interface FillOptions {
   readonly addons?: boolean;
   /** Whether to include Rook, Ceph and local-path-provisioner, and with them the add-ons. */
   readonly storage?: boolean;
+  /** VictoriaLogs too, with the other add-ons and storage. */
+  readonly logging?: boolean;
   readonly place?: Place;
   /** Whether to compare all existing files with their checksums first. */
   readonly verify?: boolean;
@@ -44,9 +46,15 @@ function contentsOf({
   kubernetes = defaultVersions,
   containerd = false,
   addons = false,
+  logging = false,
   storage = false,
 }: FillOptions): Contents {
-  return contentsFor(kubernetes, { containerd, addons: addons || storage, storage });
+  return contentsFor(kubernetes, {
+    containerd,
+    addons: addons || storage || logging,
+    storage: storage || logging,
+    logging,
+  });
 }
 
 /** Whether a depot with these versions exists. Reads a few small files and starts no programs. */

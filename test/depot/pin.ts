@@ -14,6 +14,7 @@ import {
 } from './gomodules.ts';
 import { addonsModule } from './addons/programs.ts';
 import { modulesFolder, pin } from './module.ts';
+import { logsModule } from './logging.ts';
 import { networkPoliciesModule } from './networkPolicies.ts';
 import { common, releases } from './release.ts';
 import { localPathModule, rookModule } from './storage/programs.ts';
@@ -37,6 +38,7 @@ const all = [
   addonsModule,
   rookModule,
   localPathModule,
+  logsModule,
 ];
 const modules = new Map(all.map((module) => [module.name, module]));
 for (const module of modules.values()) {

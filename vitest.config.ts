@@ -7,6 +7,7 @@ const LONG = 30 * 60_000;
 /** Tests that take long, the longest first: whoever starts last is waited for by everybody. */
 const BY_LENGTH = [
   'storage',
+  'logging',
   'settings',
   'https',
   'addons',

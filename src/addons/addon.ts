@@ -13,6 +13,8 @@ export interface AddonVersion {
 
 /** A release, with the steps that must pass before the next one is installed. */
 export interface AddonRelease extends Release {
+  /** Steps that create the Secrets for its pods. They run before the pods are checked. */
+  readonly secrets?: (scene: Scene) => readonly Step[];
   readonly checks?: (scene: Scene) => readonly Step[];
 }
 

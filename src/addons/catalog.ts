@@ -10,6 +10,7 @@ import { gatewayApi } from './gateway-api/addon.ts';
 import { httpsReleases } from './https/releases.ts';
 import { localFolder } from './local/folder.ts';
 import { localVolumeGroup } from './local/volume-group.ts';
+import { loggingReleases } from './logging/release.ts';
 import { metallb } from './metallb/addon.ts';
 import { cephCluster } from './rook/cluster.ts';
 import { cephDrivers } from './rook/drivers.ts';
@@ -101,6 +102,7 @@ export function releasesOf(cluster: Cluster, lock: Versions): readonly AddonRele
       ...(ADDONS[name].configuration?.(cluster) ?? []),
     ]),
     ...httpsReleases(cluster),
+    ...loggingReleases(cluster),
     ...userReleases(cluster.platform),
   ];
 }

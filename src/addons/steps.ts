@@ -74,7 +74,10 @@ export function addonSteps(scene: Scene): readonly Step[] {
     ...(isOurs ? noOtherInstallations(scene) : []),
     ...releases.flatMap((release) => [
       ...(isOurs ? [installStep(scene, release)] : []),
-      ...(release.source.is === 'chart' || release.name === MANIFESTS ? [readyStep(scene, release)] : []),
+      ...(release.secrets?.(scene) ?? []),
+      ...(release.source.is === 'chart' || release.name === MANIFESTS || release.podSecurity !== undefined
+        ? [readyStep(scene, release)]
+        : []),
       ...(release.checks?.(scene) ?? []),
     ]),
   ];

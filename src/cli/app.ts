@@ -15,6 +15,7 @@ import { command } from './arguments/command.ts';
 import * as commands from './definitions/cluster.ts';
 import * as disks from './definitions/disks.ts';
 import * as lab from './definitions/lab.ts';
+import { logs, open } from './definitions/logs.ts';
 import * as platform from './definitions/platform.ts';
 import * as settings from './definitions/settings.ts';
 import * as node from './definitions/node.ts';
@@ -66,6 +67,8 @@ export const COMMANDS = buildRouteMap<string, Context>({
       defaultCommand: 'list',
       docs: { brief: 'Manage the disks for storage: list, wipe' },
     }),
+    logs,
+    open,
     defaults: settings.defaults,
     secrets: buildRouteMap<string, Context>({
       routes: { rotate: settings.secretsRotate },

@@ -1,3 +1,4 @@
+import type { Retention } from './retention.ts';
 import type { UpstreamFields } from './settings.ts';
 import type { Storage } from './storage.ts';
 
@@ -61,6 +62,7 @@ export interface Platform {
   readonly loadBalancer?: 'hostNetwork' | { readonly addresses: readonly string[] };
   readonly https?: Https;
   readonly storage?: Storage;
+  readonly logging?: Retention;
   readonly addons?: Readonly<Partial<Record<AddonName, AddonChoice>>>;
   readonly charts?: readonly UserChart[];
   readonly manifests?: UserManifests;

@@ -2,6 +2,7 @@ import { Problem } from '../model/problem.ts';
 import { clusterScene, type Ground, planWork } from '../plan/work.ts';
 import { compile } from '../shell/compile.ts';
 import { parseRecords } from '../shell/parse.ts';
+import { type Shell, sh } from '../shell/sh.ts';
 import { API_NOT_ANSWERING } from '../steps/base/node.ts';
 import type { Phase, Scene } from '../steps/base/phase.ts';
 import { proxyVariablesToUnset } from '../steps/base/proxy.ts';
@@ -9,6 +10,7 @@ import type { Step } from '../steps/base/step.ts';
 import { runCheckScript } from './heard.ts';
 import { withLocks } from './locks.ts';
 import type { RunOptions } from './options.ts';
+import { outputOf } from './output.ts';
 import { byPhase, collectProblems, endRun, type Outcome, runPhases, startRun } from './progress.ts';
 import { checkOwnership, ownershipChecks } from './reset.ts';
 import { hostOf, readRequiredFacts, type Site, withoutHosts } from './survey.ts';
@@ -18,6 +20,8 @@ export interface OpenCluster {
   readonly scene: Scene;
   /** What the `read` of a step prints on a control plane. @throws Problem if it prints nothing, or the API server does not answer. */
   readonly read: (step: Step) => Promise<string>;
+  /** The standard output of shell on a control plane. @param about what it asks for, in case it hangs. */
+  readonly output: (shell: Shell, about: string) => Promise<string>;
   /** Runs phases while the cluster is locked. */
   readonly run: (options: Omit<RunOptions, 'site'>, phases: readonly Phase[]) => Promise<Outcome>;
 }
@@ -53,6 +57,8 @@ export async function openCluster(whole: Site): Promise<OpenCluster> {
         try: 'landfall plan',
       });
     },
+    output: (shell, about) =>
+      outputOf(hostOf(site, host), sh`unset ${proxyVariablesToUnset(cluster)}; ${shell}`, about),
     run: (given, phases) => {
       const options = { ...given, site };
       return withLocks(options, facts, async (locks) => {

@@ -3,27 +3,13 @@ import type { Disk } from '../model/disk.ts';
 import { Problem } from '../model/problem.ts';
 import type { StorageStatus } from '../model/storage.ts';
 import { clusterScene } from '../plan/work.ts';
-import { parseRecords } from '../shell/parse.ts';
-import { type Shell, sh } from '../shell/sh.ts';
+import { sh } from '../shell/sh.ts';
 import type { Host } from '../ssh/host.ts';
 import { proxyVariablesToUnset } from '../steps/base/proxy.ts';
 import { LIST_DISKS, parseDisks } from '../steps/storage/disk-state.ts';
 import { statusQueries } from '../steps/storage/status.ts';
-import { runCheckScript } from './heard.ts';
-import { plainScript } from './script.ts';
+import { outputOf } from './output.ts';
 import { hostOf, MAX_PARALLEL, type Site, type Survey } from './survey.ts';
-
-async function outputOf(host: Host, shell: Shell, about: string): Promise<string> {
-  const script = plainScript(sh`
-    ask() {
-      ${shell}
-    }
-    say output "$(ask </dev/null 2>/dev/null | base64 -w0)"`);
-  const records = parseRecords(await runCheckScript(host, script, about));
-  return records
-    .flatMap((record) => (record.is === 'said' && record.word === 'output' ? record.texts : []))
-    .join('');
-}
 
 /** The disks of these hosts, and why the others could not be read. */
 export async function readDisks(

@@ -1,4 +1,5 @@
 import { httpsPageSteps, httpsRouteSteps } from '../addons/https/proof.ts';
+import { logTestSteps } from '../addons/logging/release.ts';
 import { addonChecks, addonHostSteps, addonSteps } from '../addons/steps.ts';
 import { controlPlanes, isFirstControlPlane, joiningControlPlanes, workers } from '../model/cluster.ts';
 import { isBetweenNodes, isToUpgrade, workerBatches } from '../model/upgrade.ts';
@@ -641,7 +642,12 @@ const TABLE: readonly Phase[] = [
     stage: 'seat',
     on: firstControlPlane,
     when: 'changed',
-    steps: (scene) => [...insideTestSteps(scene), ...httpsRouteSteps(scene), ...volumeTestSteps(scene)],
+    steps: (scene) => [
+      ...insideTestSteps(scene),
+      ...httpsRouteSteps(scene),
+      ...volumeTestSteps(scene),
+      ...logTestSteps(scene),
+    ],
   },
   {
     id: 'proof-outside',

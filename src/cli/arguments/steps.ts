@@ -242,6 +242,7 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
     'platform.storage.volumeGroup',
     { ...SAMPLE_CLUSTER, platform: { storage: { engine: 'local', volumeGroup: 'vg0' } } },
   ],
+  ['platform.logging', { ...SAMPLE_CLUSTER, platform: { logging: {} } }],
   ['platform.managedBy', { ...SAMPLE_CLUSTER, platform: { managedBy: 'flux' } }],
   ['network.plugin: calico', network({ plugin: 'calico' })],
   ['network.plugin: cilium', network({ plugin: 'cilium', kubeProxy: 'replace' })],

@@ -6,7 +6,10 @@ import { firstReachable } from '../../ssh/any-way.ts';
 import type { Host } from '../../ssh/host.ts';
 import { openSsh } from '../../ssh/open-ssh.ts';
 import { socketFolder } from '../../ssh/socket-folder.ts';
+import type { Program } from '../../ssh/spawned.ts';
 import type { Target } from '../../ssh/target.ts';
+import type { Forward } from '../../ssh/tunnel.ts';
+import { pinLine } from '../../ssh/words.ts';
 
 /**
  * The connection to a host. If cluster.yaml moves sshd to another port, the host may answer on the old port, on the new one or, after a
@@ -23,17 +26,23 @@ export function connection(target: Target, { host }: Cluster): Host {
   ]);
 }
 
-/** A shell function `ssh` for scripts on the operator's machine. Also writes the host keys from cluster.yaml to files for it. */
+/** Writes the host key from cluster.yaml to a known_hosts file, and returns its path; undefined if the host has no such key. */
+function pinnedFile(target: Target): string | undefined {
+  if (target.hostKey === undefined) return undefined;
+  const path = join(socketFolder(), `${target.name}.pinned`);
+  writeFileSync(path, pinLine(target), { mode: 0o600 });
+  return path;
+}
+
+/** A shell function `ssh` for scripts on the operator's machine. */
 export async function sshFunction(all: readonly Target[]): Promise<Shell> {
-  const [{ ownSsh }, { pinLine }] = await Promise.all([
-    import('../../ssh/own-ssh.ts'),
-    import('../../ssh/words.ts'),
-  ]);
-  const file = (target: Target): string | undefined =>
-    target.hostKey === undefined ? undefined : join(socketFolder(), `${target.name}.pinned`);
-  for (const target of all) {
-    const path = file(target);
-    if (path !== undefined) writeFileSync(path, pinLine(target), { mode: 0o600 });
-  }
-  return ownSsh(all, file);
+  const { ownSsh } = await import('../../ssh/own-ssh.ts');
+  return ownSsh(all, pinnedFile);
+}
+
+/** Forwards a port through a node, whose sshd has the port from cluster.yaml by now. */
+export async function tunnelThrough(target: Target, { host }: Cluster, forward: Forward): Promise<Program> {
+  const { openTunnel } = await import('../../ssh/tunnel.ts');
+  const port = host.ssh?.port;
+  return openTunnel(port === undefined ? target : { ...target, port }, forward, pinnedFile(target));
 }

@@ -111,6 +111,8 @@ function checkChartNames(draft: Draft): readonly Problem[] {
     'shared',
     'ceph-status',
     'lvm-class',
+    // Older files may have a chart of this name.
+    ...(isWritten(draft, ['platform', 'logging']) ? ['logging'] : []),
   ]);
   return listPaths(draft, ['platform', 'charts']).flatMap((chart) => {
     const name = textAt(draft, [...chart, 'name']);

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { ADDON_NAMES, type AddonName, MANAGERS } from '../../model/platform.ts';
 import { CHART_VERSION, DOMAIN, IPV4, NAME, PATH } from './format.ts';
+import { logging } from './logging.ts';
 import { LABEL } from './nodes.ts';
 import { storage } from './storage.ts';
 
@@ -215,6 +216,9 @@ export const platform = z.strictObject({
     description: 'Installs a default storage class, so that PersistentVolumeClaims get volumes.',
     byDefault: 'none',
   }),
+  logging: logging
+    .exactOptional()
+    .meta({ description: 'Installs VictoriaLogs, and a collector on each node.', byDefault: 'none' }),
   addons: addons
     .exactOptional()
     .meta({ description: 'Your changes to the add-ons that the sections above install.', byDefault: 'none' }),

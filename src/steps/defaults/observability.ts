@@ -44,7 +44,7 @@ export const OBSERVABILITY: Subject = {
       id: 'C18',
       what: 'Events are deleted after one hour',
       consequence: 'In the morning, kubectl describe no longer shows what happened at night.',
-      answer: otherwise`Events are stored in etcd, and a workload in a crash loop creates many. To keep them longer, set event-ttl in ${field('apiServer.args')}.`,
+      answer: otherwise`Events are stored in etcd, and a workload in a crash loop creates many. ${field('platform.logging')} keeps them outside of etcd. To keep them longer in etcd, set event-ttl in ${field('apiServer.args')}.`,
     },
   ],
 };

@@ -147,8 +147,8 @@ const LABS_AT_ONCE = 3;
 /** What the depot needs for the lab tests of this run: upgrades need several versions. */
 function depotContents(): readonly string[] {
   if (labFiles !== undefined)
-    return ['--containerd', '--logging', '--kubernetes', '1.37.3,1.36.3,1.36.1,1.35.4'];
-  return inCi ? ['--addons', '--kubernetes', '1.37.3,1.36.3'] : [];
+    return ['--containerd', '--storage', '--monitoring', '--kubernetes', '1.37.3,1.36.3,1.36.1,1.35.4'];
+  return inCi ? ['--monitoring', '--kubernetes', '1.37.3,1.36.3'] : [];
 }
 
 const STAGES: readonly Stage[] = [
@@ -277,7 +277,7 @@ async function main(): Promise<number> {
   }
   if (labFiles === undefined && stages.some(({ name }) => name === 'lab'))
     console.log(
-      `\nNot among these: ${inCi ? '' : 'the slowest unit tests, the simulator, failures, broken steps, two operators, a cluster of the released version, an upgrade, https, and control planes that fail and are replaced, all of which CI runs; '}steps of the host broken by hand, hosts that others have used before, add-ons, creates cut short at any moment, other releases, joins, more hosts, and more ways to break each step. npm run test:lab runs all of it.`,
+      `\nNot among these: ${inCi ? '' : 'the slowest unit tests, the simulator, failures, broken steps, two operators, a cluster of the released version, an upgrade, https, monitoring, and control planes that fail and are replaced, all of which CI runs; '}steps of the host broken by hand, hosts that others have used before, add-ons, creates cut short at any moment, other releases, joins, more hosts, and more ways to break each step. npm run test:lab runs all of it.`,
     );
   if (failures.length > 0) console.log(`\nFirst failure of each file:\n\n${failures.join('\n\n')}`);
   console.log(`\n${passed} passed, ${failed} failed`);

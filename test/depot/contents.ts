@@ -2,11 +2,15 @@ import { Problem } from '../../src/model/problem.ts';
 import { addonDownloads } from './addons/downloads.ts';
 import { addonImages } from './addons/images.ts';
 import { controllers } from './addons/programs.ts';
+import { busyboxImage } from './busyboxImage.ts';
 import { crun } from './crun.ts';
 import { debian, debianForHosts } from './debian.ts';
 import { etcdImage } from './etcdImage.ts';
 import type { ImageParts } from './image.ts';
 import { loggingImages } from './logging.ts';
+import { metricsServerImage } from './metricsServer.ts';
+import { monitoringChart } from './monitoring/chart.ts';
+import { monitoringImages } from './monitoring/images.ts';
 import { networkPoliciesImage } from './networkPolicies.ts';
 import { agnhostImage, flannelImages, pauseImages } from './images.ts';
 import { kubernetesImages } from './kubernetesImages.ts';
@@ -78,7 +82,7 @@ export function partsOf(contents: Contents): readonly Recipe[] {
  */
 export function contentsFor(
   versions: readonly string[],
-  more: { readonly [Part in 'containerd' | 'addons' | 'storage' | 'logging']?: boolean } = {},
+  more: { readonly [Part in 'containerd' | 'addons' | 'storage' | 'monitoring']?: boolean } = {},
 ): Contents {
   const unknown = versions.find((version) => !releases.some(({ kubernetes }) => kubernetes === version));
   if (unknown !== undefined)
@@ -144,9 +148,11 @@ export function contentsFor(
     downloads: [
       ...(more.addons === true ? [addonDownloads(one(controllers()))] : []),
       ...(more.storage === true ? [storageCharts] : []),
+      ...(more.monitoring === true ? [monitoringChart] : []),
     ],
     images: [
-      ...(more.logging === true ? [loggingImages(shared.debian)] : []),
+      ...(more.monitoring === true ? [monitoringImages(shared.debian), loggingImages(shared.debian)] : []),
+      ...(more.storage === true || more.monitoring === true ? [busyboxImage(shared.debian)] : []),
       ...(more.storage === true ? [storageImages(shared.debian), localPathChart] : []),
       ...(more.addons === true ? [addonImages(shared.debian, one(controllers()))] : []),
       ...chosen.map((release) => kubernetesImages(release, parts(release))),
@@ -154,6 +160,7 @@ export function contentsFor(
       agnhostImage(common.agnhost, first),
       flannelImages(`v${common.flannel}`, `v${common.flannelPlugin}`, first),
       networkPoliciesImage(shared.debian),
+      metricsServerImage(shared.debian),
       nginxImage(common.nginx, first),
       ...(chosen.some(({ etcd }) => etcd.startsWith('3.7.')) ? [etcdBefore37(shared.debian, one)] : []),
     ],

@@ -6,9 +6,9 @@ import { defaultVersions, fillDepot } from './filling.ts';
 import { printer } from './printer.ts';
 import { duration } from './progress.ts';
 
-// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--addons] [--storage] [--logging] [--verify] [--prune]
+// Fills the depot: npx tsx test/depot/fill.ts [--kubernetes 1.36.3[,1.35.4]] [--containerd] [--addons] [--storage] [--monitoring] [--verify] [--prune]
 
-const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--addons] [--storage] [--logging] [--verify] [--prune]
+const usage = `Usage: npx tsx test/depot/fill.ts [--kubernetes VERSION[,VERSION]] [--containerd] [--addons] [--storage] [--monitoring] [--verify] [--prune]
 
 Builds Kubernetes and what belongs to it out of published Go modules and Debian packages, and lays the depot out in
 $XDG_CACHE_HOME/landfall/depot/current. What is there already is not built again.
@@ -17,7 +17,7 @@ $XDG_CACHE_HOME/landfall/depot/current. What is there already is not built again
   --containerd   containerd too, beside CRI-O
   --addons       MetalLB, cert-manager, Traefik and an ACME server; needs micromamba
   --storage      Rook, Ceph and local-path-provisioner; includes --addons
-  --logging      VictoriaLogs and its collector; includes --storage
+  --monitoring   Prometheus, its companions and VictoriaLogs; includes --addons
   --verify       compare everything that is there with its checksums first
   --prune        afterwards remove what no present version is made of, and older depots
 `;
@@ -30,7 +30,7 @@ async function main(): Promise<number> {
       containerd: { type: 'boolean' },
       addons: { type: 'boolean' },
       storage: { type: 'boolean' },
-      logging: { type: 'boolean' },
+      monitoring: { type: 'boolean' },
       verify: { type: 'boolean' },
       prune: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
@@ -49,7 +49,7 @@ async function main(): Promise<number> {
         containerd: values.containerd ?? false,
         addons: values.addons ?? false,
         storage: values.storage ?? false,
-        logging: values.logging ?? false,
+        monitoring: values.monitoring ?? false,
         verify: values.verify ?? false,
         prune: values.prune ?? false,
         ...(versions === undefined ? {} : { kubernetes: versions }),

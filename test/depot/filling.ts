@@ -26,8 +26,8 @@ export interface FillOptions {
   readonly addons?: boolean;
   /** Whether to include Rook, Ceph and local-path-provisioner, and with them the add-ons. */
   readonly storage?: boolean;
-  /** VictoriaLogs too, with the other add-ons and storage. */
-  readonly logging?: boolean;
+  /** Whether to include Prometheus, its companions and VictoriaLogs, and with them the add-ons. */
+  readonly monitoring?: boolean;
   readonly place?: Place;
   /** Whether to compare all existing files with their checksums first. */
   readonly verify?: boolean;
@@ -46,14 +46,14 @@ function contentsOf({
   kubernetes = defaultVersions,
   containerd = false,
   addons = false,
-  logging = false,
+  monitoring = false,
   storage = false,
 }: FillOptions): Contents {
   return contentsFor(kubernetes, {
     containerd,
-    addons: addons || storage || logging,
-    storage: storage || logging,
-    logging,
+    addons: addons || storage || monitoring,
+    storage,
+    monitoring,
   });
 }
 

@@ -15,6 +15,8 @@ export interface GoBuild {
   readonly programs: Readonly<Record<string, string>>;
   /** Linker variables (`-X`) → value. */
   readonly set?: Readonly<Record<string, string>>;
+  /** Build tags of a program without C libraries. */
+  readonly tags?: readonly string[];
   /** Links C libraries statically, so that the program runs on any distribution. */
   readonly static?: { readonly tags: readonly string[]; readonly libraries?: readonly string[] };
   readonly seconds: number;
@@ -36,7 +38,7 @@ export function goRecipe(build: GoBuild): Recipe {
       : [`'-extldflags=${['-static', ...(build.static.libraries ?? [])].join(' ')}'`]),
     ...set,
   ].join(' ');
-  const tags = build.static === undefined ? [] : ['netgo', 'osusergo', ...build.static.tags];
+  const tags = build.static === undefined ? (build.tags ?? []) : ['netgo', 'osusergo', ...build.static.tags];
   // No debugging information. Omitting it from every package, and not only when linking, saves a sixth of the time.
   const lean = '-gcflags=all=-dwarf=false';
   const flags = ['-trimpath', lean, ...(tags.length > 0 ? ['-tags', tags.join(',')] : []), '-ldflags', link];

@@ -15,6 +15,8 @@ import {
 import { addonsModule } from './addons/programs.ts';
 import { modulesFolder, pin } from './module.ts';
 import { logsModule } from './logging.ts';
+import { metricsServerModule } from './metricsServer.ts';
+import { monitoringModule } from './monitoring/programs.ts';
 import { networkPoliciesModule } from './networkPolicies.ts';
 import { common, releases } from './release.ts';
 import { localPathModule, rookModule } from './storage/programs.ts';
@@ -39,6 +41,8 @@ const all = [
   rookModule,
   localPathModule,
   logsModule,
+  metricsServerModule,
+  monitoringModule,
 ];
 const modules = new Map(all.map((module) => [module.name, module]));
 for (const module of modules.values()) {

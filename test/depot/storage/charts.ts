@@ -13,7 +13,8 @@ const ROOK_CHARTS = { version: 'v1.20.6', sum: 'h1:2+Qe/CLcZ2WrXf9Vhf21JwZQqN8cV
 const CSI_CHARTS = { version: '1.0.4', sum: 'h1:AA0n6tCCv9oi6yY2UL4EJbiwLqDb76hUcDt5o1ptJf4=' };
 const LVM_CHART = { version: '1.9.1', sum: 'h1:pv0R/5mgCBB7Q/O6fZ/0xE7AkT8AjI5Uzr9ujCDHMiU=' };
 
-const helm = ({ of, scratch }: Work, ...words: string[]): Promise<Buffer> =>
+/** Runs Helm in a recipe that needs {@link prebuilt}. */
+export const helm = ({ of, scratch }: Work, ...words: string[]): Promise<Buffer> =>
   exec([join(of(prebuilt), 'helm'), ...words], { env: { HOME: scratch } });
 
 const pack = (work: Work, chart: string, version: string, into: string): Promise<Buffer> =>

@@ -74,12 +74,6 @@ export function storageImages(debian: Recipe): Recipe {
         config: { Cmd: [name] },
         from: provisioner.title,
       });
-      await putImage(out, {
-        name: 'docker.io/library/busybox:1.37.0',
-        layers: [base],
-        config: { Cmd: ['sh'] },
-        from: 'the shell and the programs of Debian',
-      });
     },
   };
 }

@@ -7,11 +7,12 @@ const LONG = 30 * 60_000;
 /** Tests that take long, the longest first: whoever starts last is waited for by everybody. */
 const BY_LENGTH = [
   'storage',
-  'logging',
+  'monitoring',
   'settings',
   'https',
   'addons',
   'members',
+  'upgrade',
   'upgrade-planes',
   'upgrade-faults',
   'upgrade-workers',
@@ -21,7 +22,6 @@ const BY_LENGTH = [
   'lab',
   'two',
   'half-done',
-  'upgrade',
   'break-cluster',
   'create',
   'node-truth',
@@ -59,7 +59,7 @@ const THREAD = ['test/lab/create.test.ts'];
 /**
  * What CI runs in addition: the lab itself, failures, broken steps, two operators,
  * a `kubeadm init` that was interrupted, a cluster of the released version, an
- * upgrade of Kubernetes, https, and three control planes that fail, restart, leave and come back.
+ * upgrade of Kubernetes, https, monitoring, and three control planes that fail, restart, leave and come back.
  */
 const CI = ['members', 'upgrade', 'half-done', 'released', 'lab', 'failures', 'break-cluster', 'two'].map(
   (name) => `test/lab/${name}.test.ts`,

@@ -318,7 +318,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -436,7 +436,7 @@ mkdir -p /etc/kubernetes/landfall
 umask 077
 cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:

@@ -1189,7 +1189,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -1313,7 +1313,7 @@ mkdir -p /etc/kubernetes/landfall
 umask 077
 cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -1572,7 +1572,7 @@ read_1() {
 }
 want_1='0600 root:root
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -1696,7 +1696,7 @@ mkdir -p /etc/kubernetes/landfall
 umask 077
 cat >/etc/kubernetes/landfall/.kubeadm.yaml.landfall <<'END'
 # Written by Landfall: what kubeadm is told about harbour.
-# defaults: 2
+# defaults: 3
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 bootstrapTokens:
@@ -3648,6 +3648,14 @@ else timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/$1" && printf "GET / HTTP/1.0\r\n\r
   END { print first == "" ? "no answer" : first }'
 }
 want_1='200 OK, Welcome to nginx!'
+
+# ── proof/top: Read the load of every node
+# metrics-server is ready even if it reaches only one kubelet. Autoscalers would then ignore the pods on other nodes.
+read_1() {
+loads=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl top nodes --no-headers | awk '$2 ~ /^[0-9]/ { print $1 }')
+printf '%s\n' cp-0 cp-1 cp-2 worker-0 | grep -vxF -e "$loads" | sed 's/^/no metrics of /' | grep . || echo 'metrics of all nodes'
+}
+want_1='metrics of all nodes'
 
 # ── proof/from-outside: Reach the NodePort of every node from this machine
 # Users take this path: over the network to a node, through its firewall and the rules of the Service, to the pod and back. It can fail although everything works inside the cluster.

@@ -321,6 +321,14 @@ case $said in *DNS:*) printf '%s\n' "$said" | tail -n 3 ;; *) echo 'same as on t
 }
 want_15='same as on the node'
 
+# ── 16 proof/top: Read the load of every node
+# metrics-server is ready even if it reaches only one kubelet. Autoscalers would then ignore the pods on other nodes.
+read_16() {
+loads=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl top nodes --no-headers | awk '$2 ~ /^[0-9]/ { print $1 }')
+printf '%s\n' cp-0 | grep -vxF -e "$loads" | sed 's/^/no metrics of /' | grep . || echo 'metrics of all nodes'
+}
+want_16='metrics of all nodes'
+
 main() {
 LC_ALL=C DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l NEEDRESTART_SUSPEND=1
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -334,7 +342,7 @@ trap 'exit 143' HUP INT TERM
 mkdir "$tmp/slots" "$tmp/probes"
 given=/run/landfall/runs/RUN/proof/given; given=${given:-$tmp/given}
 stop=/run/landfall/runs/RUN/proof/stop; stop=${stop:-$tmp/stop}
-say landfall 1 15
+say landfall 1 16
 step 1 make 180
 step 2 check 120
 step 3 check 0
@@ -350,6 +358,7 @@ step 12 check 90
 step 13 check 10
 step 14 check 10
 step 15 check 10
+step 16 check 180
 say end
 }
 main

@@ -11,6 +11,7 @@ import { httpsReleases } from './https/releases.ts';
 import { localFolder } from './local/folder.ts';
 import { localVolumeGroup } from './local/volume-group.ts';
 import { loggingReleases } from './logging/release.ts';
+import { prometheusStack } from './monitoring/addon.ts';
 import { metallb } from './metallb/addon.ts';
 import { cephCluster } from './rook/cluster.ts';
 import { cephDrivers } from './rook/drivers.ts';
@@ -27,6 +28,7 @@ export const ADDONS: Readonly<Record<AddonName, Addon>> = {
   'rook-ceph-cluster': cephCluster,
   'local-path-provisioner': localFolder,
   'lvm-localpv': localVolumeGroup,
+  'kube-prometheus-stack': prometheusStack,
 };
 
 /** The add-ons that cluster.yaml needs, in order. */

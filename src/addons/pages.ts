@@ -9,25 +9,51 @@ import { installId } from '../steps/releases/release.ts';
 /** A web server of an add-on. Its namespace has the name of the section of `platform` that installs it. */
 export interface Page {
   readonly title: string;
-  readonly namespace: 'logging';
+  readonly namespace: 'monitoring' | 'logging';
   readonly service: string;
   /** The port of its pods. */
   readonly port: number;
   readonly path: string;
+  readonly hasLogin: boolean;
 }
 
 /** What `landfall open` can open. */
 export const PAGES = {
+  monitoring: {
+    title: 'Grafana',
+    namespace: 'monitoring',
+    service: 'grafana',
+    port: 3000,
+    path: '/',
+    hasLogin: true,
+  },
+  alerts: {
+    title: 'Alertmanager',
+    namespace: 'monitoring',
+    service: 'monitoring-alertmanager',
+    port: 9093,
+    path: '/',
+    hasLogin: false,
+  },
+  prometheus: {
+    title: 'Prometheus',
+    namespace: 'monitoring',
+    service: 'monitoring-prometheus',
+    port: 9090,
+    path: '/',
+    hasLogin: false,
+  },
   logs: {
     title: 'VictoriaLogs',
     namespace: 'logging',
     service: 'victoria-logs',
     port: 9428,
     path: '/select/vmui/',
+    hasLogin: true,
   },
 } as const satisfies Readonly<Record<string, Page>>;
 
-/** The Secret beside each page with the keys `username` and `password`, and the name of the user. */
+/** The Secret in each of these namespaces with the keys `username` and `password`, and the name of the user. */
 export const LOGIN = { secret: 'login', user: 'admin' } as const;
 
 /** Generates the password of a page on a control plane. @param release the one that creates the namespace. */
@@ -58,25 +84,26 @@ export function printPod(scene: Scene, { namespace, service }: Page): Shell {
   return sh`${kubectl(scene)} -n ${namespace} get endpointslices -l ${`kubernetes.io/service-name=${service}`} -o jsonpath=${path} | head -n 1`;
 }
 
-/** A POST of a form. */
+/** An HTTP request. With a body, it is a POST. */
 export interface PageRequest {
   readonly path: string;
-  readonly body: URLSearchParams;
+  readonly body?: URLSearchParams | string;
 }
 
 /** Sends a request from a control plane to the pod at `$pod`, and prints the whole response. Not every host has curl. */
 export function sendRequest(scene: Scene, page: Page, { path, body }: PageRequest): Shell {
-  const text = body.toString();
+  const text = body?.toString() ?? '';
+  const type = typeof body === 'string' ? 'json' : 'x-www-form-urlencoded';
   const head = [
-    `POST ${path} HTTP/1.0`,
-    'Content-Type: application/x-www-form-urlencoded',
-    `Content-Length: ${text.length}`,
+    `${body === undefined ? 'GET' : 'POST'} ${path} HTTP/1.0`,
+    `Content-Type: application/${type}`,
+    `Content-Length: ${new TextEncoder().encode(text).length}`,
   ];
   const login = sh`printf 'Authorization: Basic %s\r\n' "$({ printf %s: ${LOGIN.user}; ${printPassword(scene, page)}; } | base64 -w0)"`;
   return sh`
     {
       printf '%s\r\n' ${head}
-      ${login}
+      ${page.hasLogin ? login : sh``}
       printf '\r\n%s' ${text}
     } | timeout 60 bash -c 'exec 3<>"/dev/tcp/$0/$1" && cat >&3 && cat <&3' "$pod" ${page.port}`;
 }

@@ -10,6 +10,7 @@ import { readyStep, workloadsProbe } from '../steps/releases/ready.ts';
 import { handOverStep, removalStep } from '../steps/releases/removal.ts';
 import { unusedSteps } from '../steps/storage/removal.ts';
 import { ADDONS, MANIFESTS, releasesOf, wantedAddons } from './catalog.ts';
+import { hostMetricsStep } from './monitoring/host-metrics.ts';
 import { hostCertificatesStep } from './https/host-certificates.ts';
 
 /** Whether the cluster has add-ons, or had them until now. Other clusters get none of these steps. */
@@ -96,6 +97,11 @@ function folderStep({ cluster }: Scene): Step {
     undo: remove,
     clues: DISK_CLUES,
   };
+}
+
+/** What add-ons need on each node. */
+export function addonNodeSteps(scene: Scene): readonly Step[] {
+  return hasAddons(scene) ? [hostMetricsStep(scene)] : [];
 }
 
 /** What add-ons need on each control plane. */

@@ -15,7 +15,7 @@ import { command } from './arguments/command.ts';
 import * as commands from './definitions/cluster.ts';
 import * as disks from './definitions/disks.ts';
 import * as lab from './definitions/lab.ts';
-import { logs, open } from './definitions/logs.ts';
+import * as monitoring from './definitions/monitoring.ts';
 import * as platform from './definitions/platform.ts';
 import * as settings from './definitions/settings.ts';
 import * as node from './definitions/node.ts';
@@ -67,8 +67,12 @@ export const COMMANDS = buildRouteMap<string, Context>({
       defaultCommand: 'list',
       docs: { brief: 'Manage the disks for storage: list, wipe' },
     }),
-    logs,
-    open,
+    logs: monitoring.logs,
+    open: monitoring.open,
+    alerts: buildRouteMap<string, Context>({
+      routes: { test: monitoring.alertsTest },
+      docs: { brief: 'Manage alerts: test' },
+    }),
     defaults: settings.defaults,
     secrets: buildRouteMap<string, Context>({
       routes: { rotate: settings.secretsRotate },

@@ -117,7 +117,7 @@ function groundOf({
   const resolved = resolveNetwork(cluster, facts, undefined);
   if ('field' in resolved) throw new Error(resolved.summary);
   const lock: Lock = {
-    defaults: 2,
+    defaults: 3,
     kubernetes: '1.36.3',
     packages: {
       kubeadm: '1.36.3-1.1',

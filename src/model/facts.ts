@@ -1,5 +1,6 @@
 import type { Runtime } from './runtime.ts';
 import type { SigningKey } from './signing-key.ts';
+import type { DefaultsNumber } from './settings.ts';
 
 /** An address of a host, from `ip -o addr`. */
 export interface HostAddress {
@@ -64,7 +65,7 @@ export interface Facts {
   /** Whether the host has a firewall from Landfall; absent if not. */
   readonly firewall?: true;
   /** The defaults that the kubeadm configuration of the host names; absent for the first ones. */
-  readonly defaults?: 2;
+  readonly defaults?: DefaultsNumber;
   /** The names of the keys for Secrets, and `identity` for no encryption. The API server writes with the first one. */
   readonly encryptionKeys?: readonly string[];
   /** SHA-256 of the manifests of the network plugin that this host has downloaded. */

@@ -1,6 +1,7 @@
 import type { Encapsulation, NetworkPlugin } from './cluster.ts';
 import type { Runtime } from './runtime.ts';
 import type { CephSize } from './storage.ts';
+import type { DefaultsNumber } from './settings.ts';
 
 /** The packages of the Kubernetes repository that every node has. */
 export const KUBERNETES_PACKAGES = ['kubeadm', 'kubelet', 'kubectl', 'cri-tools', 'kubernetes-cni'] as const;
@@ -56,7 +57,7 @@ export interface Lock {
   /** The exact Kubernetes version, without a leading v: `1.36.3`. */
   readonly kubernetes: string;
   /** The defaults that the cluster was created with; absent for the first ones. */
-  readonly defaults?: 2;
+  readonly defaults?: DefaultsNumber;
   /** Debian package versions with revision: `1.36.3-1.1`. For containerd.io without the distribution: `2.3.5-1`. */
   readonly packages: Readonly<Record<KubernetesPackage, string> & Partial<Record<RuntimePackage, string>>>;
   /**

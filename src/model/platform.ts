@@ -1,4 +1,4 @@
-import type { Retention } from './retention.ts';
+import type { Monitoring, Retention } from './monitoring.ts';
 import type { UpstreamFields } from './settings.ts';
 import type { Storage } from './storage.ts';
 
@@ -13,6 +13,7 @@ export const ADDON_NAMES = [
   'rook-ceph-cluster',
   'local-path-provisioner',
   'lvm-localpv',
+  'kube-prometheus-stack',
 ] as const;
 
 export type AddonName = (typeof ADDON_NAMES)[number];
@@ -62,6 +63,7 @@ export interface Platform {
   readonly loadBalancer?: 'hostNetwork' | { readonly addresses: readonly string[] };
   readonly https?: Https;
   readonly storage?: Storage;
+  readonly monitoring?: Monitoring;
   readonly logging?: Retention;
   readonly addons?: Readonly<Partial<Record<AddonName, AddonChoice>>>;
   readonly charts?: readonly UserChart[];

@@ -1,5 +1,3 @@
-import type { Slot } from './slot.ts';
-
 /** A mirror of a registry. */
 export interface Mirror {
   /** The mirrored registry, or a part of it: `registry.k8s.io`, `ghcr.io/flannel-io`. */
@@ -28,17 +26,10 @@ export interface Registries {
   readonly logins: readonly Login[];
 }
 
-/** The logins in the format of CRI-O: a secret. */
-export const LOGINS: Slot = 'registry-logins';
-
-/** The SHA-256 of {@link LOGINS}. It is secret too, because a short password could be guessed from it. */
-export const LOGINS_DIGEST: Slot = 'registry-logins-digest';
-
-/** The logins in the format of containerd: a secret. */
-export const CONTAINERD_LOGINS: Slot = 'containerd-logins';
-
-/** The SHA-256 of {@link CONTAINERD_LOGINS}. */
-export const CONTAINERD_LOGINS_DIGEST: Slot = 'containerd-logins-digest';
+/** A login whose password has been read. */
+export interface KnownLogin extends Pick<Login, 'at' | 'user'> {
+  readonly password: string;
+}
 
 /** Docker Hub has several names. Image names use the first, and images are pulled from the second. */
 const DOCKER_HUB = { images: 'docker.io', server: 'registry-1.docker.io', older: 'index.docker.io' } as const;
@@ -53,19 +44,6 @@ export function imagePrefix(place: string): string {
   return registryHost(place) === DOCKER_HUB.older
     ? `${DOCKER_HUB.images}${place.slice(DOCKER_HUB.older.length)}`
     : place;
-}
-
-/**
- * The logins by the host that containerd connects to. Each host appears only once, because containerd does not start otherwise: a login for
- * exactly this host is preferred, then the first one that leads to it.
- */
-export function loginsByServer(logins: readonly Login[]): readonly Login[] {
-  const written = new Set(logins.map(({ at }) => at));
-  const servers = logins.map(({ at }) => registryServer(at));
-  return logins.map((login, i) => {
-    const server = servers[i] ?? login.at;
-    return written.has(server) || servers.indexOf(server) !== i ? login : { ...login, at: server };
-  });
 }
 
 /** The registries with mirrors, each once, in the order of the mirrors. */

@@ -45,6 +45,7 @@ export interface SettingSections {
     readonly listen: 'cluster' | 'localhost';
     readonly from: readonly string[];
     readonly profiling: boolean;
+    readonly server: boolean;
   };
   readonly apiServer: {
     readonly anonymous: 'all' | 'health';
@@ -66,10 +67,21 @@ export interface Settings extends SettingSections {
 /** Some fields of some sections. */
 export type SomeOf<Sections> = { readonly [Name in keyof Sections]?: Partial<Sections[Name]> };
 
+/** The numbers for the sets of defaults after the first one. Each set has all changes of those before it. */
+export const DEFAULTS_NUMBERS = [2, 3] as const;
+
+export type DefaultsNumber = (typeof DEFAULTS_NUMBERS)[number];
+
+/** The defaults of a new cluster. */
+export const NEWEST_DEFAULTS: DefaultsNumber = 3;
+
 /** What decides the settings of a cluster: its cluster.yaml, and the defaults that it was created with. */
 export interface SettingSources {
-  readonly cluster: SomeOf<Settings> & { readonly network: { readonly plugin: string } };
-  readonly lock: { readonly defaults?: 2 };
+  readonly cluster: SomeOf<Settings> & {
+    readonly network: { readonly plugin: string };
+    readonly platform?: { readonly monitoring?: object };
+  };
+  readonly lock: { readonly defaults?: DefaultsNumber };
 }
 
 /** The defaults of a cluster whose landfall.lock has no `defaults`. With them, every component behaves as kubeadm sets it up. */
@@ -81,7 +93,7 @@ export const FIRST_DEFAULTS: Settings = {
     exempt: ['longhorn-system', 'metallb-system', 'openebs', 'rook-ceph'],
     plugins: [],
   },
-  metrics: { listen: 'localhost', from: [], profiling: true },
+  metrics: { listen: 'localhost', from: [], profiling: true, server: false },
   apiServer: { anonymous: 'all', failoverSeconds: 300, args: {} },
   controllerManager: { args: {} },
   scheduler: { args: {} },
@@ -106,6 +118,8 @@ export type NewDefault = {
     readonly section: Name;
     readonly field: keyof Settings[Name];
     readonly value: string | number | boolean;
+    /** The first set of defaults that has it; 2 if absent. */
+    readonly since?: DefaultsNumber;
     /** What the cluster gains, as a noun. */
     readonly gain: string;
     /** What can stop working when a running cluster gets the value. */
@@ -113,7 +127,7 @@ export type NewDefault = {
   };
 }[keyof Settings];
 
-/** What `defaults: 2` in landfall.lock stands for, the most important first. A change of a value needs a new number. */
+/** What `defaults` in landfall.lock stands for, the most important first. A change of a value needs a new number. */
 export const NEW_DEFAULTS: readonly NewDefault[] = [
   {
     section: 'audit',
@@ -182,6 +196,7 @@ export const NEW_DEFAULTS: readonly NewDefault[] = [
   { section: 'coredns', field: 'spread', value: true, gain: 'CoreDNS on different nodes' },
   { section: 'metrics', field: 'listen', value: 'cluster', gain: 'metrics for monitoring' },
   { section: 'metrics', field: 'profiling', value: false, gain: 'no profiling endpoints' },
+  { section: 'metrics', field: 'server', value: true, since: 3, gain: 'kubectl top and autoscaling' },
 ];
 
 /** The names of the {@link SettingSections}. */
@@ -194,7 +209,10 @@ export function chosenSettings<Name extends keyof Settings>(
   { cluster, lock }: SettingSources,
   name: Name,
 ): Partial<Settings[Name]> {
-  const defaults = NEW_DEFAULTS.filter(({ section }) => lock.defaults === 2 && section === name);
+  // Prometheus needs the metrics ports, also in an older cluster.
+  const applies = ({ field, since = 2 }: NewDefault): boolean =>
+    (lock.defaults ?? 1) >= since || (field === 'listen' && cluster.platform?.monitoring !== undefined);
+  const defaults = NEW_DEFAULTS.filter((one) => one.section === name && applies(one));
   const written: SomeOf<Settings> = cluster;
   return {
     ...Object.fromEntries(defaults.map(({ field, value }) => [field, value])),

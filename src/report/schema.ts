@@ -8,6 +8,7 @@ import type { Finding, Plan } from '../plan/plan.ts';
 import type { RunEvent } from '../run/event.ts';
 import type { StatusDocument } from './status.ts';
 import { CEPH_SIZES } from '../model/storage.ts';
+import { DEFAULTS_NUMBERS } from '../model/settings.ts';
 
 /*
  * The schemas of all --json output and of the files that Landfall keeps. They are published as schema/*.json. A minor version only adds
@@ -126,7 +127,7 @@ const facts = z.object({
     .meta({ description: 'the container runtimes that Landfall has installed' }),
   firewall: z.literal(true).exactOptional().meta({ description: 'the host has a firewall from Landfall' }),
   defaults: z
-    .literal(2)
+    .literal(DEFAULTS_NUMBERS)
     .exactOptional()
     .meta({ description: 'the defaults that the cluster was created with' }),
   encryptionKeys: z
@@ -189,7 +190,7 @@ const lock = z
       .meta({ description: 'what the section platform installs, by name' }),
     cephSize: z.enum(CEPH_SIZES).exactOptional().meta({ description: 'how much of its machines Ceph gets' }),
     defaults: z
-      .literal(2)
+      .literal(DEFAULTS_NUMBERS)
       .exactOptional()
       .meta({ description: 'the defaults that the cluster was created with' }),
   })

@@ -20,7 +20,7 @@ export function comparedSettings(sources: SettingSources): readonly ComparedSett
   return NEW_DEFAULTS.filter(
     ({ section }) => section !== 'network' || sources.cluster.network.plugin === 'flannel',
   ).map((one) => {
-    const { section, field, value: newDefault, ...words } = one;
+    const { section, field, value: newDefault, since: _, ...words } = one;
     const value: unknown = Reflect.get(settingsOf(sources, section), field);
     return { field: `${section}.${field}`, value, newDefault, missing: missing.includes(one), ...words };
   });

@@ -47,6 +47,7 @@ const WITH_ADDONS: Cluster = {
   platform: {
     loadBalancer: { addresses: ['10.0.0.240/29'] },
     https: { domain: 'apps.example.com', email: 'ops@example.com' },
+    monitoring: { alerts: { slack: { variable: 'SLACK_URL' } } },
     logging: {},
   },
 };

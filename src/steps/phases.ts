@@ -1,6 +1,8 @@
 import { httpsPageSteps, httpsRouteSteps } from '../addons/https/proof.ts';
 import { logTestSteps } from '../addons/logging/release.ts';
-import { addonChecks, addonHostSteps, addonSteps } from '../addons/steps.ts';
+import { metricsApiSteps, metricsServerSteps, metricsTestSteps } from '../addons/metrics-server/steps.ts';
+import { targetTestSteps } from '../addons/monitoring/proof.ts';
+import { addonChecks, addonHostSteps, addonNodeSteps, addonSteps } from '../addons/steps.ts';
 import { controlPlanes, isFirstControlPlane, joiningControlPlanes, workers } from '../model/cluster.ts';
 import { isBetweenNodes, isToUpgrade, workerBatches } from '../model/upgrade.ts';
 import { hostComparisonSteps } from './preflight/compare-hosts.ts';
@@ -542,6 +544,15 @@ const TABLE: readonly Phase[] = [
     ],
   },
   {
+    id: 'metrics-server',
+    title: 'Install metrics-server',
+    why: 'Without it, kubectl top fails, and autoscalers never change the number of pods.',
+    stage: 'seat',
+    on: firstControlPlane,
+    when: 'always',
+    steps: metricsServerSteps,
+  },
+  {
     id: 'secrets-use',
     title: 'Encrypt Secrets',
     why: 'All control planes have the key now. They begin to use it without a restart, and existing Secrets are written again.',
@@ -589,6 +600,25 @@ const TABLE: readonly Phase[] = [
       ...fileModeSteps(scene),
       syncStep(isFirstControlPlane(scene.cluster, scene.node) ? 'control-plane/init' : 'join/member'),
     ],
+  },
+  {
+    id: 'metrics-api',
+    title: 'Enable the metrics API',
+    why: 'metrics-server has started during the last phases. Now the API server can use it.',
+    stage: 'seat',
+    on: firstControlPlane,
+    when: 'always',
+    steps: metricsApiSteps,
+  },
+  {
+    id: 'addons-hosts',
+    title: 'Prepare the hosts for monitoring',
+    why: 'Some facts that alerts need can be read only by root on the host.',
+    stage: 'nodes',
+    on: allNodes,
+    when: 'always',
+    neededBy: ['addons'],
+    steps: addonNodeSteps,
   },
   {
     id: 'addons',
@@ -646,6 +676,8 @@ const TABLE: readonly Phase[] = [
       ...insideTestSteps(scene),
       ...httpsRouteSteps(scene),
       ...volumeTestSteps(scene),
+      ...metricsTestSteps(scene),
+      ...targetTestSteps(scene),
       ...logTestSteps(scene),
     ],
   },

@@ -1016,6 +1016,14 @@ await isWaiting`,
   'workloads/no-proof': [
     { how: 'a cluster test was interrupted', by: 'kube create namespace landfall-proof' },
   ],
+  'metrics-server/certificate': {
+    cannot: 'a new certificate also changes the APIService; every creation of a cluster does both',
+  },
+  'metrics-server/installed': [
+    { how: 'a role is gone', by: 'kube delete clusterrole system:aggregated-metrics-reader' },
+  ],
+  'metrics-server/ready': { cannot: 'it waits only before the first registration' },
+  'metrics-server/registered': [{ how: 'it is gone', by: 'kube delete apiservice v1beta1.metrics.k8s.io' }],
   'disk/written': [
     {
       how: 'the host looks as if it had just joined',

@@ -3,12 +3,17 @@ import { THOROUGH } from '../thorough.ts';
 import { cleared, landfall, nothingLeft, put, said, well } from './harness.ts';
 import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
+import { type Receivers, startReceivers } from './monitoring/receivers.ts';
+import { monitoringTests } from './monitoring/thread.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { BLOCKERS, CONTROL_PLANE_BLOCKERS, plant, plantInControlPlane } from './upgrade-blockers.ts';
 import { filesOf, nodeVersions } from './upgrading.ts';
 import { visitor, WEB } from './visitor.ts';
 
-/* One control plane and one worker are upgraded by one minor version, while a web server with a pod on each answers. Then they get https. */
+/*
+ * One control plane and one worker are upgraded by one minor version, while a web server with a pod on each answers. Then they get https,
+ * monitoring and logging.
+ */
 
 const NAME = 'test-upgrade';
 
@@ -92,3 +97,13 @@ test('a cluster does not go back to an older version, nor to one without support
 });
 
 describe('https', () => httpsTests(() => cluster));
+
+describe('monitoring', () => {
+  let receivers: Receivers;
+  beforeAll(() => void (receivers = startReceivers(cluster)));
+  afterAll(() => receivers.stop());
+  monitoringTests(
+    () => cluster,
+    () => receivers,
+  );
+});

@@ -46,7 +46,7 @@ export function scene(cluster: Cluster = HARBOUR, facts: Partial<Facts> = {}): S
   const own = { ...FACTS, ...facts };
   const network = resolveNetwork(cluster, { [node.name]: own }, undefined);
   if ('field' in network) throw new Error(network.summary);
-  return { cluster, lock: { ...LOCK, network, defaults: 2 }, node, facts: own, hosts: {} };
+  return { cluster, lock: { ...LOCK, network, defaults: 3 }, node, facts: own, hosts: {} };
 }
 
 /** Like {@link scene}, for a cluster that was created with the first defaults. */

@@ -3,7 +3,7 @@ import { sh } from '../../shell/sh.ts';
 import { kubectl } from '../../steps/base/node.ts';
 import type { Scene } from '../../steps/base/phase.ts';
 import type { Step } from '../../steps/base/step.ts';
-import { timer } from '../../steps/kinds/timer.ts';
+import { timer, withoutTimer } from '../../steps/kinds/timer.ts';
 import { GATEWAY, HOST_LABEL, hostCertificate, issuerOf, testName } from './objects.ts';
 
 const UNIT = 'landfall-host-certificates';
@@ -64,13 +64,5 @@ export function hostCertificatesStep(scene: Scene): Step {
       when: ['OnActiveSec=1', 'OnUnitInactiveSec=30', 'AccuracySec=1'],
     },
   );
-  if (https !== undefined) return step;
-  return {
-    ...step,
-    title: 'Stop requesting certificates',
-    long: false,
-    read: sh`if [ -e ${PROGRAM} ]; then echo present; else echo absent; fi`,
-    want: 'absent',
-    make: step.undo ?? sh``,
-  };
+  return https === undefined ? withoutTimer(step, 'Stop requesting certificates', PROGRAM) : step;
 }

@@ -81,8 +81,9 @@ function agent(): UpstreamFields {
     name: 'vlagent',
     image: `docker.io/victoriametrics/vlagent:${VICTORIA_LOGS_VERSION}`,
     args: [
-      // By default, it accepts lines from every pod.
-      '-httpListenAddr=',
+      // Without a password, it accepts lines from every pod.
+      `-httpAuth.username=${LOGIN.user}`,
+      `-httpAuth.password=file://${PASSWORD.file}`,
       `-tmpDataPath=${STATE_MOUNT.mountPath}`,
       `-remoteWrite.url=http://${service}:${port}/insert/native`,
       `-remoteWrite.basicAuth.username=${LOGIN.user}`,
@@ -99,6 +100,8 @@ function agent(): UpstreamFields {
       `-fileCollector.extraFields=${JSON.stringify(audit)}`,
     ],
     env: [{ name: 'NODE', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
+    // It exits when the disk is full. The runtime may then fail to record that, and kubelet would never restart it.
+    livenessProbe: { httpGet: { path: '/health', port: 9429 }, periodSeconds: 20, timeoutSeconds: 10 },
     volumeMounts: [hostMount('logs', '/var/log'), STATE_MOUNT, PASSWORD.mount],
     ...confined('20m', [48, 512]),
   };

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../model/cluster.ts';
-import { DEFAULT_RETENTION, usableMebibytes } from '../../model/retention.ts';
+import { DEFAULT_RETENTION, usableMebibytes } from '../../model/monitoring.ts';
 import { storageClasses } from '../../model/storage.ts';
 import type { KubernetesObject } from '../../steps/kinds/manifest.ts';
 import { LOGIN, PAGES } from '../pages.ts';
@@ -34,6 +34,12 @@ export function storeObjects(cluster: Cluster): readonly KubernetesObject[] {
       `-httpAuth.password=file://${PASSWORD.file}`,
     ],
     readinessProbe: { httpGet: { path: '/health', port: PORT }, timeoutSeconds: 5 },
+    livenessProbe: {
+      httpGet: { path: '/health', port: PORT },
+      initialDelaySeconds: 120,
+      periodSeconds: 20,
+      timeoutSeconds: 10,
+    },
     volumeMounts: [{ name: 'data', mountPath: '/data' }, PASSWORD.mount],
     ...confined('50m', [128, 1024]),
   };

@@ -8,6 +8,7 @@ import { resolveNetwork } from '../../config/lock/network.ts';
 import { type Cluster, controlPlanes, type Node, workers } from '../../model/cluster.ts';
 import type { Facts } from '../../model/facts.ts';
 import type { Lock, NetworkLock } from '../../model/lock.ts';
+import { NEWEST_DEFAULTS } from '../../model/settings.ts';
 import { leavePhases } from '../../steps/members/leave-phases.ts';
 import { recoverPhases } from '../../steps/recover/phases.ts';
 import { rollbackPhases } from '../../steps/upgrade/rollback.ts';
@@ -50,7 +51,7 @@ export function sampleLock(cluster: Cluster): Lock {
   const minor = exact.split('.').slice(0, 2).join('.');
   return {
     kubernetes: exact,
-    defaults: 2,
+    defaults: NEWEST_DEFAULTS,
     packages: {
       kubeadm: `${exact}-1.1`,
       kubelet: `${exact}-1.1`,
@@ -241,6 +242,10 @@ const SETTINGS: readonly (readonly [choice: string, cluster: Cluster])[] = [
   [
     'platform.storage.volumeGroup',
     { ...SAMPLE_CLUSTER, platform: { storage: { engine: 'local', volumeGroup: 'vg0' } } },
+  ],
+  [
+    'platform.monitoring',
+    { ...SAMPLE_CLUSTER, platform: { monitoring: { alerts: { slack: { variable: 'SLACK_URL' } } } } },
   ],
   ['platform.logging', { ...SAMPLE_CLUSTER, platform: { logging: {} } }],
   ['platform.managedBy', { ...SAMPLE_CLUSTER, platform: { managedBy: 'flux' } }],

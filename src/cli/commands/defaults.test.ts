@@ -31,7 +31,7 @@ function olderCluster(text = FILE) {
 it('defaults compares the settings, and changes nothing', async () => {
   const { run, text } = olderCluster();
   const shown = await run('defaults');
-  expect(shown.err()).toContain('To write 12 settings');
+  expect(shown.err()).toContain('To write 13 settings');
   expect(shown.out()).toMatch(/kubelet.seccomp: false +your choice/);
   expect(text()).toBe(FILE);
 });
@@ -42,7 +42,7 @@ it.each([
   ['JSON', JSON.stringify(parse(FILE), null, 2)],
 ])('defaults --adopt adds the missing fields to %s, and keeps all others', async (_, before) => {
   const { run, text } = olderCluster(before);
-  expect((await run('defaults', '--adopt')).err()).toContain('Wrote 12 settings');
+  expect((await run('defaults', '--adopt')).err()).toContain('Wrote 13 settings');
   expect(parse(text())).toMatchObject({
     kubelet: { seccomp: false, podPids: 4096 },
     audit: { days: 7, enabled: true },

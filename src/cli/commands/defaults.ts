@@ -1,5 +1,5 @@
 import { withField } from '../../config/edit/edit.ts';
-import { missingDefaults, type SettingSources } from '../../model/settings.ts';
+import { missingDefaults, NEWEST_DEFAULTS, type SettingSources } from '../../model/settings.ts';
 import { comparedSettings, settingsText } from '../../report/settings.ts';
 import { documentText } from '../../report/json.ts';
 import { count } from '../../report/words.ts';
@@ -20,7 +20,10 @@ export const defaults: Action<DefaultsFlags> = async (context, flags) => {
   const loaded = await load(context, flags);
   const { cluster, held, file } = loaded;
   // Without a lock, the cluster may be new or old. Fields that are written apply to both.
-  const sources: SettingSources = { cluster, lock: held ?? (flags.adopt ? {} : { defaults: 2 }) };
+  const sources: SettingSources = {
+    cluster,
+    lock: held ?? (flags.adopt ? {} : { defaults: NEWEST_DEFAULTS }),
+  };
   const missing = missingDefaults(sources);
   const isAdopted = flags.adopt && missing.length > 0;
   if (isAdopted) {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { LOGIN, type Page, PAGES, printPassword } from '../../addons/pages.ts';
 import { type ExitCode, Problem } from '../../model/problem.ts';
+import { listed } from '../../report/words.ts';
 import { openCluster } from '../../run/in-cluster.ts';
 import { openPage } from '../../run/page.ts';
 import type { Program } from '../../ssh/spawned.ts';
@@ -20,15 +21,14 @@ export interface OpenFlags {
   readonly password: boolean;
 }
 
-function pageNamed(name: string): Page {
-  const page = Object.entries<Page>(PAGES).find(([one]) => one === name)?.[1];
+function pageNamed(name: string, needsLogin: boolean): Page {
+  const possible = Object.entries<Page>(PAGES).filter(([, { hasLogin }]) => hasLogin || !needsLogin);
+  const page = possible.find(([one]) => one === name)?.[1];
   if (page !== undefined) return page;
   throw new Problem({
     code: 'page/unknown',
-    summary: `there is no page ${JSON.stringify(name)}`,
-    try: Object.keys(PAGES)
-      .map((one) => `landfall open ${one}`)
-      .join('; '),
+    summary: `there is no page ${JSON.stringify(name)}${needsLogin ? ' with a password' : ''}`,
+    try: `the pages are ${listed(possible.map(([one]) => one))}`,
     exit: 2,
   });
 }
@@ -68,7 +68,7 @@ async function keepOpen({ process }: Context, tunnel: Program, host: string): Pr
 
 /** Forwards a port of this machine to a page in the cluster, or prints the password of the page. */
 export const open: Action<OpenFlags> = async (context, flags, [name = '']) => {
-  const page = pageNamed(name);
+  const page = pageNamed(name, flags.password);
   const loaded = await load(context, flags);
   requireSection(loaded.cluster, page);
   const { stdout } = context.process;
@@ -87,7 +87,9 @@ export const open: Action<OpenFlags> = async (context, flags, [name = '']) => {
     const tunnel = await tunnelThrough(target, loaded.cluster, { local, address, port: page.port });
     const url = `http://127.0.0.1:${local}${page.path}`;
     stdout.write(`${flags.json ? JSON.stringify({ url }) : url}\n`);
-    const login = `Log in as ${LOGIN.user}. landfall open ${name} --password prints the password.\n`;
+    const login = page.hasLogin
+      ? `Log in as ${LOGIN.user}. landfall open ${name} --password prints the password.\n`
+      : '';
     printMessage(
       context,
       flags,

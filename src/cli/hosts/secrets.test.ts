@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { loadCluster } from '../../config/load.ts';
-import { CONTAINERD_LOGINS, LOGINS, mirroredRegistries, type Registries } from '../../model/registries.ts';
+import { mirroredRegistries, type Registries } from '../../model/registries.ts';
 import { secretsOf } from './secrets.ts';
+
+const [LOGINS, CONTAINERD_LOGINS] = ['registry-logins', 'containerd-logins'];
 
 const HEAD = `apiVersion: landfall/v1
 kind: Cluster
@@ -64,9 +66,24 @@ describe('containerd finds the login of the host it connects to', () => {
   });
 });
 
-it('CRI-O finds the login by the registry in the name of the image', () => {
-  const text = secret(LOGINS, 'at: docker.io, user: me, passwordVariable: WORD');
-  expect(Object.keys((JSON.parse(text) as { auths: object }).auths)).toEqual(['docker.io']);
+it('containerd gets valid TOML, with any characters in a password', () => {
+  vi.stubEnv('WORD', 'a"b\\c');
+  expect(
+    secret(CONTAINERD_LOGINS, 'at: a.example, user: me, passwordVariable: WORD'),
+  ).toBe(`# Written by Landfall: who pulls images.
+version = 3
+
+[plugins."io.containerd.cri.v1.images".registry.configs."a.example".auth]
+username = "me"
+password = "a\\"b\\\\c"
+`);
+});
+
+it('CRI-O finds the login by the registry in the name of the image, with the password in UTF-8', () => {
+  vi.stubEnv('WORD', 'über€');
+  expect(JSON.parse(secret(LOGINS, 'at: docker.io, user: me, passwordVariable: WORD'))).toEqual({
+    auths: { 'docker.io': { auth: Buffer.from('me:über€').toString('base64') } },
+  });
 });
 
 it('a mirror of index.docker.io is also one of docker.io, because both runtimes rename its images', () => {

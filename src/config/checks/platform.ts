@@ -3,13 +3,20 @@ import { ADDON_NAMES } from '../../model/platform.ts';
 import type { Problem } from '../../model/problem.ts';
 import { valueProblem } from '../form/page.ts';
 import { clusterFile } from '../schema/cluster.ts';
+import { treeAt } from '../text/tree.ts';
 import { type Draft, isWritten, listPaths, nodeAddresses, nodeTitle, textAt } from './draft.ts';
 import { checkStorage } from './storage.ts';
 
 /** Checks that the parts of the section `platform` fit together, and that its addresses are free. */
 export function checkPlatform(draft: Draft): readonly Problem[] {
   return isWritten(draft, ['platform'])
-    ? [...checkPool(draft), ...checkNeeds(draft), ...checkStorage(draft), ...checkChartNames(draft)]
+    ? [
+        ...checkPool(draft),
+        ...checkNeeds(draft),
+        ...checkStorage(draft),
+        ...checkSecretSources(draft),
+        ...checkChartNames(draft),
+      ]
     : [];
 }
 
@@ -86,6 +93,15 @@ function checkNeeds(draft: Draft): readonly Problem[] {
         'add email, or remove acme',
       ),
     );
+  if (has('monitoring') && textAt(draft, ['metrics', 'listen']) === 'localhost')
+    problems.push(
+      at(
+        'monitoring',
+        'platform.monitoring needs metrics.listen: cluster',
+        'with localhost, Prometheus cannot reach etcd, kube-proxy, the scheduler and the controller manager',
+        'remove metrics.listen',
+      ),
+    );
   if (has('addons.gateway-api.values'))
     problems.push(
       at(
@@ -98,12 +114,29 @@ function checkNeeds(draft: Draft): readonly Problem[] {
   return problems;
 }
 
+function checkSecretSources(draft: Draft): readonly Problem[] {
+  return ['webhook', 'slack', 'pagerduty', 'telegram.token', 'email.password', 'heartbeat'].flatMap(
+    (field) => {
+      const path = ['platform', 'monitoring', 'alerts', ...field.split('.')];
+      const given = ['file', 'variable'].filter((key) => isWritten(draft, [...path, key]));
+      if (treeAt(draft.page.tree, path)?.is !== 'map' || given.length === 1) return [];
+      return valueProblem(draft.page, path, {
+        code: 'alerts/secret-source',
+        summary: `${path.join('.')} needs either file or variable`,
+        why: 'Landfall reads the secret from one place',
+        try: 'write { file: PATH } or { variable: NAME }',
+      });
+    },
+  );
+}
+
 /** The limit of Helm for the name of a release. */
 const LONGEST_NAME = 53;
 
 function checkChartNames(draft: Draft): readonly Problem[] {
   const taken = new Set<string>([
-    ...ADDON_NAMES,
+    // Before platform.monitoring existed, users listed its chart themselves.
+    ...ADDON_NAMES.filter((name) => name !== 'kube-prometheus-stack'),
     'metallb-pool',
     'https',
     'https-certificate',
@@ -111,7 +144,7 @@ function checkChartNames(draft: Draft): readonly Problem[] {
     'shared',
     'ceph-status',
     'lvm-class',
-    // Older files may have a chart of this name.
+    ...(isWritten(draft, ['platform', 'monitoring']) ? ['kube-prometheus-stack', 'alert-rules'] : []),
     ...(isWritten(draft, ['platform', 'logging']) ? ['logging'] : []),
   ]);
   return listPaths(draft, ['platform', 'charts']).flatMap((chart) => {

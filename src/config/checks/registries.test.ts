@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { Problems } from '../../model/problem.ts';
 import { loadCluster, readCluster } from '../load.ts';
-import { containerdLoginsText, loginsText } from '../logins.ts';
+import { readLogins } from '../logins.ts';
 import { asText } from '../text/text.ts';
 
 const HEAD = `apiVersion: landfall/v1
@@ -87,25 +87,15 @@ describe('a password', () => {
 
   it.each(['secret', 'secret\n', 'secret\r\n'])('is read from a file next to cluster.yaml: %j', (text) => {
     writeFileSync(join(dir, 'word'), text);
-    expect(JSON.parse(loginsText(written('passwordFile: word'), {}))).toEqual({
-      auths: { 'a.example': { auth: Buffer.from('me:secret').toString('base64') } },
-    });
+    expect(readLogins(written('passwordFile: word'), {})).toMatchObject([
+      { at: 'a.example', user: 'me', password: 'secret' },
+    ]);
   });
 
   it('is read from an environment variable', () => {
-    const text = loginsText(written('passwordVariable: WORD'), { WORD: 'secret' });
-    expect(text).toContain(Buffer.from('me:secret').toString('base64'));
-  });
-
-  it('is written as valid TOML for containerd, with any characters', () => {
-    const text = containerdLoginsText(written('passwordVariable: WORD'), { WORD: 'a"b\\c' });
-    expect(text).toBe(`# Written by Landfall: who pulls images.
-version = 3
-
-[plugins."io.containerd.cri.v1.images".registry.configs."a.example".auth]
-username = "me"
-password = "a\\"b\\\\c"
-`);
+    expect(readLogins(written('passwordVariable: WORD'), { WORD: 'secret' })).toMatchObject([
+      { password: 'secret' },
+    ]);
   });
 
   it.each([
@@ -115,7 +105,7 @@ password = "a\\"b\\\\c"
     ['passwordFile: nowhere', {}, 'does not exist'],
   ])('that cannot be read is reported with its place, and never shown: %s %j', (login, env, why) => {
     const loaded = written(login);
-    expect(() => loginsText(loaded, env)).toThrow(
+    expect(() => readLogins(loaded, env)).toThrow(
       expect.objectContaining({
         code: 'registries/password',
         exit: 2,
@@ -124,7 +114,7 @@ password = "a\\"b\\\\c"
       }) as Error,
     );
     try {
-      loginsText(loaded, env);
+      readLogins(loaded, env);
     } catch (error) {
       expect(JSON.stringify({ ...(error as object) })).not.toContain('sesame');
     }

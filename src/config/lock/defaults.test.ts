@@ -3,7 +3,7 @@ import { FACTS, LOCK } from '../../../test/report/sample.ts';
 import { withDefaults } from './defaults.ts';
 
 it.each([
-  ['a new cluster', undefined, {}, 2],
+  ['a new cluster', undefined, {}, 3],
   ['an older cluster', {}, { member: true }, undefined],
   ['an older cluster whose lock was lost', undefined, { member: true }, undefined],
   ['half of an older cluster without a lock', undefined, { remains: ['etcd'] }, undefined],

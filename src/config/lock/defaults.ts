@@ -1,5 +1,6 @@
 import type { Facts } from '../../model/facts.ts';
 import type { Lock } from '../../model/lock.ts';
+import { NEWEST_DEFAULTS } from '../../model/settings.ts';
 
 /**
  * Records in a lock which defaults the cluster has. A cluster keeps those that it was created with, also when landfall.lock was lost.
@@ -13,6 +14,6 @@ export function withDefaults(
   const hosts = Object.values(facts);
   const isNew =
     held === undefined && hosts.every(({ member, remains }) => member === undefined && remains === undefined);
-  const hasThem = isNew || [held, ...hosts].some((one) => one?.defaults === 2);
-  return hasThem && lock.defaults === undefined ? { ...lock, defaults: 2 } : lock;
+  const defaults = isNew ? NEWEST_DEFAULTS : [held, ...hosts].find((one) => one?.defaults)?.defaults;
+  return defaults !== undefined && lock.defaults === undefined ? { ...lock, defaults } : lock;
 }

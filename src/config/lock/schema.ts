@@ -3,6 +3,7 @@ import { ENCAPSULATIONS, NETWORK_PLUGINS } from '../../model/cluster.ts';
 import { MIN_POD_MTU, MAX_POD_MTU } from '../../model/pod-path.ts';
 import { CHART_VERSION } from '../schema/format.ts';
 import { CEPH_SIZES } from '../../model/storage.ts';
+import { DEFAULTS_NUMBERS } from '../../model/settings.ts';
 
 const version = z
   .string()
@@ -42,9 +43,9 @@ export const lockFile = z.strictObject({
       examples: ['1.36.3'],
     }),
   defaults: z
-    .literal(2)
+    .literal(DEFAULTS_NUMBERS)
     .exactOptional()
-    .meta({ description: 'The defaults that the cluster was created with.', examples: [2] }),
+    .meta({ description: 'The defaults that the cluster was created with.', examples: [3] }),
   packages: z
     .strictObject({
       kubeadm: version,

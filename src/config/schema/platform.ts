@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { ADDON_NAMES, type AddonName, MANAGERS } from '../../model/platform.ts';
 import { CHART_VERSION, DOMAIN, IPV4, NAME, PATH } from './format.ts';
-import { logging } from './logging.ts';
+import { logging, monitoring } from './monitoring.ts';
 import { LABEL } from './nodes.ts';
 import { storage } from './storage.ts';
 
@@ -214,6 +214,10 @@ export const platform = z.strictObject({
     .meta({ description: 'Installs the Gateway API, Traefik and cert-manager.', byDefault: 'none' }),
   storage: storage.exactOptional().meta({
     description: 'Installs a default storage class, so that PersistentVolumeClaims get volumes.',
+    byDefault: 'none',
+  }),
+  monitoring: monitoring.exactOptional().meta({
+    description: 'Installs Prometheus, Alertmanager and Grafana, with a short list of alerts.',
     byDefault: 'none',
   }),
   logging: logging

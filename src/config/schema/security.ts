@@ -180,6 +180,16 @@ export const securitySections = {
           byDefault: defaultOf('metrics', 'profiling'),
           examples: [false],
         }),
+      server: z
+        .boolean()
+        .optional()
+        .meta({
+          description:
+            'Whether Landfall installs metrics-server. It leaves an installation of your own as it is.',
+          why: 'kubectl top and autoscaling need it.',
+          byDefault: defaultOf('metrics', 'server'),
+          examples: [false],
+        }),
     })
     .optional()
     .meta({

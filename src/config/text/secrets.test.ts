@@ -25,6 +25,11 @@ describe('a secret in cluster.yaml is never printed', () => {
     ['in the address of a proxy', 'proxy: { https: "http://u:hunter2@proxy:3128" }'],
     ['in place of the variable it is in', login('passwordVariable: "hunter2!"')],
     ['and again in another place', 'token: hunter2\nendpoint: { address: hunter2 hunter2 }'],
+    ['in place of a reference', 'platform: { monitoring: { alerts: { pagerduty: hunter2 } } }'],
+    [
+      'as the URL for Slack',
+      'platform: { monitoring: { alerts: { slack: "https://example.com/hunter2" } } }',
+    ],
     ['in a key block', 'ssh:\n  key: "-----BEGIN PRIVATE KEY-----\n  hunter2\n  -----END PRIVATE KEY-----"'],
     ['above a line that is indented too far', 'ssh:\n  passwd: hunter2\n   user: ops'],
   ])('%s', (_, lines) => {
@@ -44,10 +49,12 @@ describe('keys of secrets', () => {
     '%s is one of them',
     (key) => expect(namesSecret(key)).toBe(true),
   );
-  it('no field of cluster.yaml is one, except the section `secrets`, and `host.ssh.passwords`, which is true or false', () => {
+  it('no field of cluster.yaml is one, except those that hold settings or references', () => {
     const names = fieldsOf(clusterFile).map(({ name }) => name);
     expect(names.filter((name) => namesSecret(name.split('.').at(-1) ?? ''))).toEqual([
       'secrets',
+      'platform.monitoring.alerts.telegram.token',
+      'platform.monitoring.alerts.email.password',
       'host.ssh.passwords',
     ]);
   });

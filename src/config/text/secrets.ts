@@ -42,6 +42,8 @@ const FORMS: readonly RegExp[] = [
   /(:\/\/)[^\s/@]+(?=@)/g,
   /([\w.+-]:)(?!\/\/)[^\s@/:]+(?=@)/g,
   /()\b(?:gh[opsu]_\w{20,}|github_pat_\w{20,}|glpat-[\w-]{16,}|eyJ[\w-]{8,}\.[\w-]+\.[\w-]*|AKIA[A-Z\d]{16})/g,
+  // A receiver of alerts with its secret in the place of a reference.
+  /(\b(?:slack|pagerduty)["']?:[ \t]*["']?)[^\s,{}"']+/g,
   // Join tokens of kubeadm.
   /()\b[a-z\d]{6}\.(?=[a-z]*\d)[a-z\d]{16}\b/g,
 ];

@@ -1,6 +1,7 @@
 import { controlPlanes, type Cluster } from '../../model/cluster.ts';
 import type { Allowance, Firewall } from '../../model/firewall.ts';
 import type { Lock } from '../../model/lock.ts';
+import { NODE_EXPORTER_PORT } from '../../model/monitoring.ts';
 import { parseCidr } from '../../model/network.ts';
 import { addressPool } from '../../model/platform.ts';
 import { settingsOf } from '../../model/settings.ts';
@@ -9,10 +10,12 @@ import { apiPort, nodeAddress } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
 import { pluginSettings } from '../base/plugin.ts';
 
-/** The ports with the metrics of etcd, kube-proxy, the controller manager and the scheduler. */
-export const METRICS_PORTS = [2381, 10249, 10257, 10259];
+/** The ports with the metrics of etcd, kube-proxy, the controller manager and the scheduler, and of node-exporter if it runs. */
+export function metricsPorts({ platform }: Cluster): readonly number[] {
+  return [2381, ...(platform?.monitoring === undefined ? [] : [NODE_EXPORTER_PORT]), 10249, 10257, 10259];
+}
 
-/** The table that limits who reaches {@link METRICS_PORTS}. */
+/** The table that limits who reaches {@link metricsPorts}. */
 export const METRICS_TABLE = 'landfall-metrics';
 
 /** A port that nodes use between each other, and its purpose. */
@@ -98,7 +101,7 @@ function metricsRules(scene: Scene): readonly string[] {
   const { listen, from } = settingsOf(scene, 'metrics');
   if (listen === 'localhost') return [];
   return sourceMatches(['nodes', 'pods', ...from], scene.cluster.network.pods).map((origin) =>
-    rule(`${origin}tcp dport ${list(METRICS_PORTS)}`, 'metrics'),
+    rule(`${origin}tcp dport ${list(metricsPorts(scene.cluster))}`, 'metrics'),
   );
 }
 

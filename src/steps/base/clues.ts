@@ -12,7 +12,7 @@ export const DISK_CLUES: readonly Clue[] = [
     match:
       /(?:(?<FOLDER>\/[^\s:'"]*)\/[^\s:'"/]+['"]?: )?No space left on device|You don't have enough free space|not enough free space/i,
     means: 'the disk is full',
-    try: 'df -h FOLDER and df -i FOLDER show whether space or inodes are used up; du -xh -d 2 on it | sort -h | tail shows what uses the space; apt-get clean removes downloaded packages',
+    try: 'df -h FOLDER and df -i FOLDER show whether space or inodes are used up; du -xh -d 2 on it | sort -h | tail shows what uses the space; the package manager keeps its downloads below /var/cache',
     diagnosis: 'H89',
   },
   {
@@ -40,7 +40,7 @@ const PULL = String.raw`(?:container registry|(?:reading|fetching) (?:manifest|b
 export const IMAGE_CLUES: readonly Clue[] = [
   ...DISK_CLUES,
   {
-    match: /dial unix \S*\/(?<UNIT>crio|containerd)\.sock/,
+    match: /dial unix \S*\/(?<UNIT>[a-z]+)\.sock/,
     means: 'the container runtime is not running: nothing listens on its socket',
     try: 'systemctl status UNIT; journalctl -u UNIT -n 50; landfall apply --only runtime',
     diagnosis: 'H11',
@@ -87,7 +87,7 @@ export const IMAGE_CLUES: readonly Clue[] = [
     match: new RegExp(`${PULL}x509: certificate signed by unknown authority`),
     means:
       "this host does not trust the authority that issued the registry's certificate: the connection goes through a proxy or a private mirror",
-    try: 'copy the CA certificate of the proxy or mirror to /usr/local/share/ca-certificates, run update-ca-certificates and restart the runtime (crio or containerd)',
+    try: 'add the CA certificate of the proxy or mirror to trust in cluster.yaml, then run landfall apply',
     diagnosis: 'H95',
   },
   {

@@ -61,14 +61,14 @@ describe('an API server', () => {
       'ConfigMap/kubeadm-config',
       // This one is in another namespace.
       'configmap cluster-info',
-      'diff ',
+      'get apiservice/',
     ])
       expect(
         calls.filter((call) => call.includes(what)),
         what,
       ).toHaveLength(1);
-    expect(calls).toHaveLength(5);
-    expect(STEPS).toHaveLength(32);
+    expect(calls).toHaveLength(7);
+    expect(STEPS).toHaveLength(36);
   });
 
   it.each([

@@ -116,22 +116,11 @@ export const ETCD_FILES = {
  * {@link ORIGINALS}.
  */
 export const OPTIONAL_FILES = {
-  /** If several files configure the same registry, the one that sorts last applies. */
-  mirrors: '/etc/containers/registries.conf.d/99-landfall.conf',
-  /** Not in /etc/crio: CRI-O reads it at each pull and does not have to restart when it changes. */
-  logins: '/etc/kubernetes/landfall/registry-logins.json',
-  loginsNamed: '/etc/crio/crio.conf.d/30-landfall-logins.conf',
-  /** A folder with a subfolder for each registry. containerd reads it at each pull. */
-  certs: '/etc/containerd/certs.d',
-  /** containerd reads it only when it starts. */
-  containerdLogins: '/etc/containerd/conf.d/30-landfall-logins.toml',
   /** A folder below the one that update-ca-certificates reads. */
   authorities: '/usr/local/share/ca-certificates/landfall',
   /** Later files override earlier ones, but this one only adds to a list. */
   networkManager: '/etc/NetworkManager/conf.d/99-landfall.conf',
   networkd: '/etc/systemd/networkd.conf.d/99-zz-landfall.conf',
-  crioProxy: '/etc/systemd/system/crio.service.d/landfall-proxy.conf',
-  containerdProxy: '/etc/systemd/system/containerd.service.d/landfall-proxy.conf',
   kubeletProxy: '/etc/systemd/system/kubelet.service.d/landfall-proxy.conf',
   /** The rules that are loaded at boot. They are saved only after a login under these rules has succeeded. */
   firewall: '/etc/landfall/firewall.nft',

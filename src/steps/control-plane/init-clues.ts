@@ -28,7 +28,7 @@ export const KUBELET_CLUES: readonly Clue[] = [
     match: /failed to initialize top level QOS containers|Failed to start ContainerManager/,
     means:
       'kubelet and the container runtime use different cgroup drivers, or the host has no cgroups for them',
-    try: 'grep cgroupDriver /var/lib/kubelet/config.yaml; crio status config | grep cgroup_manager: both must say systemd',
+    try: 'grep cgroupDriver /var/lib/kubelet/config.yaml must say systemd; landfall apply --only runtime checks the runtime',
     diagnosis: 'H50',
   },
 ];

@@ -7,7 +7,6 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { allSteps, HARBOUR, put, scene, standIn, step } from '../../../test/steps/scene.ts';
 import { KEPT_ENTRIES, parseEntries } from '../../model/applied.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { LOGINS, LOGINS_DIGEST } from '../../model/registries.ts';
 import { specText } from '../../model/spec-text.ts';
 import { appliedOf } from '../../plan/applied.ts';
 import { compile, type ScriptMode } from '../../shell/compile.ts';
@@ -148,7 +147,7 @@ describe('secrets', () => {
     const slots = [
       ...new Set(steps.flatMap((s) => [...(s.secrets ?? []).map((one) => one.slot), ...(s.takes ?? [])])),
     ];
-    expect(slots).toEqual(expect.arrayContaining([LOGINS, LOGINS_DIGEST]));
+    expect(slots).toEqual(expect.arrayContaining(['registry-logins', 'registry-logins-digest']));
     const script = compile(recordSteps(scene(planted)), {
       mode: 'make',
       title: 'a test',

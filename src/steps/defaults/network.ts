@@ -81,7 +81,7 @@ export const NETWORK: Subject = {
       id: 'C67',
       what: 'kubeadm installs no load balancer, storage, ingress or metrics',
       consequence: 'Services of type LoadBalancer and volume claims stay Pending.',
-      answer: otherwise`${field('platform')} installs a load balancer, an ingress controller and storage, but no metrics. The usual add-ons that need the host are in ${field('admission.exempt')}.`,
+      answer: otherwise`${field('platform')} installs a load balancer, an ingress controller, storage and monitoring. ${step('metrics-server/installed')} makes kubectl top work (${field('metrics.server')}). The usual add-ons that need the host are in ${field('admission.exempt')}.`,
     },
   ],
 };

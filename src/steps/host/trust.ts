@@ -3,6 +3,7 @@ import { DISK_CLUES } from '../base/clues.ts';
 import type { Scene } from '../base/phase.ts';
 import { OPTIONAL_FILES } from '../base/places.ts';
 import type { Step } from '../base/step.ts';
+import { DEFAULT_FAMILY } from '../os/families.ts';
 
 const BUNDLE = '/etc/ssl/certs/ca-certificates.crt';
 const REFRESH = sh`update-ca-certificates --fresh >/dev/null`;
@@ -67,7 +68,7 @@ export function trustSteps({ cluster }: Scene): readonly Step[] {
         {
           match: /update-ca-certificates: not found/,
           means: 'the package ca-certificates is not installed',
-          try: 'apt-get install ca-certificates',
+          try: `${DEFAULT_FAMILY.byHand.install} ca-certificates`,
         },
         ...DISK_CLUES,
       ],

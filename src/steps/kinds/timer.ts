@@ -78,3 +78,15 @@ export function timer(about: About, { unit, does, program, when }: WantedTimer):
     clues: [...(about.clues ?? []), ...DISK_CLUES],
   };
 }
+
+/** Turns the step of a timer into one that removes it. @param program the path of its program. */
+export function withoutTimer(step: Step, title: string, program: string): Step {
+  return {
+    ...step,
+    title,
+    long: false,
+    read: sh`if [ -e ${program} ]; then echo present; else echo absent; fi`,
+    want: 'absent',
+    make: step.undo ?? sh``,
+  };
+}

@@ -16,13 +16,13 @@ export const PREFLIGHT_ERRORS: readonly Clue[] = [
   {
     match: /unknown service runtime\.v1/,
     means: 'the program on the runtime socket does not support the version of CRI that kubelet uses',
-    try: 'landfall apply --only runtime; systemctl status crio containerd',
+    try: 'landfall apply --only runtime; on the host: crictl version',
     diagnosis: 'H13',
   },
   {
     match: /\[ERROR CRI\]|container runtime is not running|could not connect to the container runtime/,
     means: 'kubeadm cannot connect to the container runtime',
-    try: 'systemctl status crio containerd; landfall apply --only runtime',
+    try: 'landfall apply --only runtime; on the host: crictl version',
     diagnosis: 'H11',
     isConsequence: true,
   },
@@ -122,7 +122,7 @@ export const PREFLIGHT_WARNINGS: readonly Clue[] = [
   {
     match: /sandbox image .* inconsistent/,
     means: 'the runtime starts pods with another pause image than kubeadm expects',
-    try: 'landfall apply --only runtime; look for a file in /etc/crio/crio.conf.d or /etc/containerd/conf.d that sorts later and overrides it',
+    try: 'landfall apply --only runtime; look for another configuration file of the runtime that overrides the one of Landfall',
     diagnosis: 'H28',
     isConsequence: true,
   },

@@ -12,8 +12,8 @@ import { file } from '../kinds/file.ts';
 import { criSocket } from '../runtime/runtimes.ts';
 import { allEtcdFlags, componentConfig } from './components.ts';
 
-/** A line in the configuration of a cluster that was created with `defaults: 2`, in case landfall.lock gets lost. */
-export const DEFAULTS_MARK = '# defaults: 2';
+/** Begins the line of the configuration with the number of the defaults, in case landfall.lock gets lost. */
+export const DEFAULTS_MARK = '# defaults: ';
 
 /** A DNS name that a certificate can contain. */
 const DNS_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)*$/;
@@ -127,7 +127,9 @@ export function kubeadmConfig(scene: Scene): string {
         ]),
   ];
   const head = `# Written by Landfall: what kubeadm is told about ${cluster.name}.\n`;
-  return head + (lock.defaults === 2 ? `${DEFAULTS_MARK}\n` : '') + yamlStream(documents);
+  return (
+    head + (lock.defaults === undefined ? '' : `${DEFAULTS_MARK}${lock.defaults}\n`) + yamlStream(documents)
+  );
 }
 
 /** The kubeadm configuration on any control plane: a joined one needs it for its certificates and images. */

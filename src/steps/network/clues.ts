@@ -2,6 +2,7 @@ import { API_CLUES, IMAGE_CLUES } from '../base/clues.ts';
 import type { InstalledPlugin } from '../../model/plugin-release.ts';
 import { PLUGIN_MARKS } from '../base/plugin.ts';
 import type { Clue } from '../base/step.ts';
+import { DEFAULT_FAMILY } from '../os/families.ts';
 
 /** How to find out why the plugin does not work. `undefined` stands for a plugin that Landfall does not install. */
 function look(plugin: InstalledPlugin | undefined): string {
@@ -63,7 +64,7 @@ const NETWORK_CLUES: readonly Clue[] = [
   {
     match: /failed to initialize top level QOS containers|cgroup driver.*(different|mismatch)/,
     means: 'kubelet and the container runtime use different cgroup drivers',
-    try: 'both must say systemd: grep cgroupDriver /var/lib/kubelet/config.yaml; crio config 2>/dev/null | grep cgroup_manager',
+    try: 'grep cgroupDriver /var/lib/kubelet/config.yaml must say systemd; landfall apply --only runtime checks the runtime',
     diagnosis: 'H50',
   },
   {
@@ -92,7 +93,7 @@ const NETWORK_CLUES: readonly Clue[] = [
   {
     match: /failed to find plugin "([^"]+)" in path/,
     means: 'the network configuration names a program that is not in /opt/cni/bin',
-    try: 'ls -l /opt/cni/bin; apt-get install --reinstall kubernetes-cni restores the common programs, a restart of the plugin’s pod its own',
+    try: `ls -l /opt/cni/bin; ${DEFAULT_FAMILY.byHand.reinstall} kubernetes-cni restores the common programs, a restart of the plugin’s pod its own`,
     diagnosis: 'H37',
   },
   {

@@ -7,6 +7,7 @@ import { readOwner } from '../host/prepare.ts';
 import { foreignNetworks } from '../runtime/runtime.ts';
 import { CONTAINER_RUNTIMES, runtimeFor } from '../runtime/runtimes.ts';
 import type { Step } from '../base/step.ts';
+import { DEFAULT_FAMILY } from '../os/families.ts';
 
 /** Network devices that Kubernetes and its network plugins create. */
 const CLUSTER_DEVICES = [
@@ -149,7 +150,7 @@ function otherRuntime(scene: Scene): Step {
         {
           match: /\.sock/,
           means: 'another container runtime runs on this host, usually Docker or containerd',
-          try: 'remove it (apt-get purge containerd docker.io containerd.io docker-ce), or use another host',
+          try: `remove it (${DEFAULT_FAMILY.byHand.remove} containerd docker.io containerd.io docker-ce), or use another host`,
           diagnosis: 'H12',
         },
       ],

@@ -4,6 +4,7 @@ import { KUBERNETES_PACKAGES, RUNTIME_KEYS, RUNTIME_PACKAGES } from '../../model
 import { Problem } from '../../model/problem.ts';
 import { RUNTIMES, runtimesOf } from '../../model/runtime.ts';
 import { isFingerprint, type RepositoryName, type SigningKey } from '../../model/signing-key.ts';
+import { DEFAULTS_NUMBERS } from '../../model/settings.ts';
 import { RECORD_FUNCTIONS } from '../../shell/compile.ts';
 import { parseRecords } from '../../shell/parse.ts';
 import { lines, type Shell, sh } from '../../shell/sh.ts';
@@ -92,7 +93,7 @@ const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
   ),
   signing_keys: DEFAULT_FAMILY.signingKeys.run,
   settings: sh`
-    if grep -qxF ${DEFAULTS_MARK} ${FILES.kubeadm}; then echo 'defaults 2'; fi
+    sed -n ${`s/^${DEFAULTS_MARK}/defaults /p`} ${FILES.kubeadm}
     ${keyNames} | sed 's/^/key /'`,
   plugin_files: sh`sha256sum ${UPSTREAM}/*.yaml`,
   addons: sh`if [ -d ${ADDON_FILES} ]; then echo yes; fi`,
@@ -332,8 +333,9 @@ function storage(text: string): Pick<Facts, 'storage'> {
 
 function settings(text: string): Pick<Facts, 'defaults' | 'encryptionKeys'> {
   const encryptionKeys = pairs(text).flatMap(([word, name]) => (word === 'key' ? [name] : []));
+  const defaults = DEFAULTS_NUMBERS.find((number) => text.startsWith(`defaults ${number}`));
   return {
-    ...(text.startsWith('defaults 2') && { defaults: 2 }),
+    ...(defaults && { defaults }),
     ...(encryptionKeys.length > 0 && { encryptionKeys }),
   };
 }

@@ -69,7 +69,7 @@ const SLOW_TO_END: readonly Clue[] = [
     match: /, should have ended by /,
     means:
       'the grace period of the pod is over, but nothing has killed it: its node is down, or its kubelet or runtime hangs',
-    try: `kubectl get nodes; kubectl -n ${PROOF_NAMESPACE} describe pods; on the node: systemctl status kubelet crio`,
+    try: `kubectl get nodes; kubectl -n ${PROOF_NAMESPACE} describe pods; on the node: systemctl status kubelet; crictl ps`,
     diagnosis: 'H94',
   },
 ];

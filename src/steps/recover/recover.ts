@@ -81,7 +81,7 @@ export function stoppedStep({ node }: Scene): Step {
       {
         match: /^the container runtime does not answer/,
         means: 'without the container runtime, Landfall cannot check that etcd has stopped on this host',
-        try: 'restart the container runtime on this host (systemctl restart crio, or containerd), then run landfall recover again',
+        try: 'restart the container runtime on this host with systemctl, then run landfall recover again',
       },
       ...DISK_CLUES,
     ],

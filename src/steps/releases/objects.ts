@@ -82,7 +82,7 @@ export function releaseFunctions(scene: Scene): Shell {
  * operator may delete a database with it.
  */
 const HOLDS_DATA = sh`($2 ~ /^(Namespace|CustomResourceDefinition|PersistentVolume(Claim)?|Secret)$/ || $10 ~ /keep|Delete/ ||
-  $1 ~ /[.]/ && $1 !~ /^((admissionregistration|apiregistration|(gateway[.])?networking|node|rbac[.]authorization|scheduling|storage)[.]k8s|cert-manager|metallb|traefik)[.]io\//)`;
+  $1 ~ /[.]/ && $1 !~ /^((admissionregistration|apiregistration|(gateway[.])?networking|node|rbac[.]authorization|scheduling|storage)[.]k8s|cert-manager|metallb|traefik)[.]io\// && $1 !~ /^monitoring[.]coreos[.]com\//)`;
 
 /** Turns rows of objects that are no longer wanted into lines of a diff. Prints nothing if all of them stay. */
 export const SHOW_DELETIONS = sh`
@@ -104,5 +104,5 @@ export function deleteRows(condition: Shell): Shell {
 export const DELETE_ALL_BUT_DATA = sh`
   for custom in 1 0; do
     export custom
-    ${deleteRows(sh`($1 ~ /^(gateway|cert-manager|metallb|traefik)[.]/) == ENVIRON["custom"] + 0 && !${HOLDS_DATA}`)}
+    ${deleteRows(sh`($1 ~ /^(gateway|cert-manager|metallb|monitoring|traefik)[.]/) == ENVIRON["custom"] + 0 && !${HOLDS_DATA}`)}
   done`;

@@ -6,6 +6,7 @@ import type { Scene } from '../base/phase.ts';
 import type { PackageRepository, RepositoryIndex } from '../base/repository.ts';
 import type { Clue, Step } from '../base/step.ts';
 import type { OsFamily } from '../os/os-family.ts';
+import type { LoginsFile } from './logins.ts';
 
 /** All that differs between container runtimes. Each runtime is one such object, in a folder of its own. */
 export interface ContainerRuntime {
@@ -31,6 +32,7 @@ export interface ContainerRuntime {
   readonly settings: (scene: Scene) => readonly Step[];
   /** The steps for mirrors and logins, before it starts. */
   readonly registries: (scene: Scene) => readonly Step[];
+  readonly logins: LoginsFile;
   /** The step that starts it with its current files. */
   readonly service: (scene: Scene) => Step;
   /** The steps that repair its images, once it answers. */

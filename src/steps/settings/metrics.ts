@@ -1,7 +1,7 @@
 import { clusterAddress } from '../../model/member.ts';
 import { chosenSettings, settingsOf } from '../../model/settings.ts';
 import { heredoc, sh } from '../../shell/sh.ts';
-import { METRICS_PORTS, METRICS_TABLE, withoutNested } from '../access/firewall-text.ts';
+import { METRICS_TABLE, metricsPorts, withoutNested } from '../access/firewall-text.ts';
 import { DISK_CLUES } from '../base/clues.ts';
 import type { Scene } from '../base/phase.ts';
 import type { Step } from '../base/step.ts';
@@ -39,7 +39,7 @@ table inet ${METRICS_TABLE} {
     iif "lo" accept
     ip saddr { ${nodeAddresses(scene).join(', ')} } accept # nodes
     ip saddr { ${sources.join(', ')} } accept
-    tcp dport { ${METRICS_PORTS.join(', ')} } ct direction original drop
+    tcp dport { ${metricsPorts(scene.cluster).join(', ')} } ct direction original drop
   }
 }
 `;

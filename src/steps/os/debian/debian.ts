@@ -59,6 +59,7 @@ export const DEBIAN: OsFamily = {
   download,
   downloadOptions,
 
+  byHand: { install: 'apt-get install', reinstall: 'apt-get install --reinstall', remove: 'apt-get purge' },
   clues: { packages: APT_CLUES, download: FETCH_CLUES },
   diskUse: {
     downloads: { path: '/var/cache/apt/archives', holds: 'packages', room: 128, inodes: 100 },

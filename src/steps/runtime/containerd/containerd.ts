@@ -7,8 +7,10 @@ import { kubeadmImages } from '../../base/kubeadm-images.ts';
 import type { Scene } from '../../base/phase.ts';
 import { FILES, OPTIONAL_FILES } from '../../base/places.ts';
 import type { ContainerRuntime } from '../container-runtime.ts';
-import { containerdRegistrySteps } from './registries.ts';
+import { CERTS_FOLDER, CONTAINERD_LOGINS, containerdRegistrySteps } from './registries.ts';
 import type { Clue, Step } from '../../base/step.ts';
+
+const PROXY_FILE = '/etc/systemd/system/containerd.service.d/landfall-proxy.conf';
 
 const PARTS = {
   unit: 'containerd',
@@ -54,7 +56,7 @@ imports = ["${MORE}/*.toml"]
 sandbox = "${PAUSE}"
 
 [plugins."io.containerd.cri.v1.images".registry]
-config_path = "${OPTIONAL_FILES.certs}"
+config_path = "${CERTS_FOLDER}"
 
 [plugins."io.containerd.cri.v1.runtime".cni]
 bin_dirs = ["/opt/cni/bin"]
@@ -96,7 +98,7 @@ function containerdService(scene: Scene): Step {
       reads: [
         FILES.containerd,
         MORE,
-        folder(OPTIONAL_FILES.containerdProxy),
+        folder(PROXY_FILE),
         ...(scene.cluster.trust === undefined ? [] : [OPTIONAL_FILES.authorities]),
       ],
       program,
@@ -110,7 +112,7 @@ function config(scene: Scene): Step {
   return {
     id: 'runtime/containerd-config',
     title: 'Configure containerd for kubelet',
-    why: `The configuration file of the package disables the part of containerd that kubelet uses. Landfall replaces it. systemd manages the cgroups, as in kubelet; otherwise pods are killed and memory limits do not hold. The pause image is the one of kubeadm; otherwise a second one is pulled, and one of the two is deleted as unused. Mirrors are read from ${OPTIONAL_FILES.certs}.`,
+    why: `The configuration file of the package disables the part of containerd that kubelet uses. Landfall replaces it. systemd manages the cgroups, as in kubelet; otherwise pods are killed and memory limits do not hold. The pause image is the one of kubeadm; otherwise a second one is pulled, and one of the two is deleted as unused. Mirrors are read from ${CERTS_FOLDER}.`,
     see: [SEE.cri, SEE.runtimes],
     after: ['packages/installed'],
     probes: [kubeadmImages(scene)],
@@ -189,7 +191,7 @@ function noOverride(scene: Scene): Step {
       read: sh`
         asked=$(probe kubeadm_images | grep '/pause:')
         if ! dump=$(containerd config dump 2>&1); then printf '%s\n' "$dump" | tail -n 2
-        else printf '%s\n' "$dump" | tr '"' "'" | awk -v asked="$asked" -v certs=${OPTIONAL_FILES.certs} -v q="'" '
+        else printf '%s\n' "$dump" | tr '"' "'" | awk -v asked="$asked" -v certs=${CERTS_FOLDER} -v q="'" '
           { line = $0; sub(/^[ \t]+/, "", line); value = line; sub(/^[^=]*= */, "", value); plain = value; gsub(q, "", plain) }
           line ~ /^\[/ { table = line; next }
           line ~ /^disabled_plugins *=/ && value ~ /cri/ { print "disabled: " value; bad = 1 }
@@ -233,9 +235,10 @@ export const CONTAINERD: ContainerRuntime = {
   packageVersion: (locked, { os, osVersion, codename }) => `${locked}~${os}.${osVersion}~${codename}`,
   settings,
   registries: containerdRegistrySteps,
+  logins: CONTAINERD_LOGINS,
   service: containerdService,
   repairs: () => [],
-  proxyFile: OPTIONAL_FILES.containerdProxy,
+  proxyFile: PROXY_FILE,
   clues: CLUES,
   noCri: {
     means:

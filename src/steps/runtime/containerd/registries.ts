@@ -1,7 +1,6 @@
 import {
-  CONTAINERD_LOGINS,
-  CONTAINERD_LOGINS_DIGEST,
   imagePrefix,
+  type KnownLogin,
   mirroredRegistries,
   type Mirror,
   type Registries,
@@ -11,9 +10,11 @@ import { heredoc, lines, type Shell, sh } from '../../../shell/sh.ts';
 import { DISK_CLUES } from '../../base/clues.ts';
 import { draftPath, folder, moveDraft } from '../../kinds/file.ts';
 import type { Scene } from '../../base/phase.ts';
-import { OPTIONAL_FILES } from '../../base/places.ts';
-import { loginsStep } from '../crio/registries.ts';
 import type { Step } from '../../base/step.ts';
+import { type LoginsFile, loginsStep } from '../logins.ts';
+
+/** A folder with a subfolder for each registry. containerd reads it at each pull. */
+export const CERTS_FOLDER = '/etc/containerd/certs.d';
 
 const SEE = {
   hosts: 'https://github.com/containerd/containerd/blob/main/docs/hosts.md',
@@ -65,7 +66,7 @@ function text(value: string): string {
 }
 
 function mirrors(registries: Registries): Step {
-  const dir = OPTIONAL_FILES.certs;
+  const dir = CERTS_FOLDER;
   const files = mirroredRegistries(registries)
     .map((of) => ({ path: `${dir}/${of}/hosts.toml`, content: hostsText(of, registries.mirrors) }))
     .toSorted((a, b) => (a.path < b.path ? -1 : 1));
@@ -110,22 +111,44 @@ function mirrors(registries: Registries): Step {
   };
 }
 
-function logins(registries: Registries): Step {
-  const path = OPTIONAL_FILES.containerdLogins;
-  const step = loginsStep(registries, {
-    why: 'Private registries refuse a pull without a login. containerd reads the passwords from this file when it starts, and only root can read it. Landfall never shows the passwords, only whether the file contains the ones you gave. containerd finds a login by the host that it connects to: for docker.io, that is registry-1.docker.io.',
-    see: SEE.registry,
-    path,
-    text: {
-      slot: CONTAINERD_LOGINS,
-      is: 'the text of that file with your passwords: a table for each registry',
-    },
-    digest: CONTAINERD_LOGINS_DIGEST,
+/**
+ * The logins by the host that containerd connects to. Each host appears only once, because containerd does not start otherwise: a login for
+ * exactly this host is preferred, then the first one that leads to it.
+ */
+function loginsByServer(logins: readonly KnownLogin[]): readonly KnownLogin[] {
+  const written = new Set(logins.map(({ at }) => at));
+  const servers = logins.map(({ at }) => registryServer(at));
+  return logins.map((login, i) => {
+    const server = servers[i] ?? login.at;
+    return written.has(server) || servers.indexOf(server) !== i ? login : { ...login, at: server };
   });
+}
+
+/** The file with the logins for registries. */
+export const CONTAINERD_LOGINS: LoginsFile = {
+  why: 'Private registries refuse a pull without a login. containerd reads the passwords from this file when it starts, and only root can read it. Landfall never shows the passwords, only whether the file contains the ones you gave. containerd finds a login by the host that it connects to: for docker.io, that is registry-1.docker.io.',
+  see: SEE.registry,
+  path: '/etc/containerd/conf.d/30-landfall-logins.toml',
+  text: {
+    slot: 'containerd-logins',
+    is: 'the text of that file with your passwords: a table for each registry',
+  },
+  digest: 'containerd-logins-digest',
+  format: (logins) => {
+    const tables = loginsByServer(logins).map(({ at, user, password }) => {
+      const table = `plugins."io.containerd.cri.v1.images".registry.configs.${JSON.stringify(at)}.auth`;
+      return `\n[${table}]\nusername = ${JSON.stringify(user)}\npassword = ${JSON.stringify(password)}\n`;
+    });
+    return `# Written by Landfall: who pulls images.\nversion = 3\n${tables.join('')}`;
+  },
+};
+
+function logins(registries: Registries): Step {
+  const step = loginsStep(registries, CONTAINERD_LOGINS);
   return {
     ...step,
     undo: sh`
       ${step.undo as Shell}
-      rmdir ${folder(path)} 2>/dev/null || :`,
+      rmdir ${folder(CONTAINERD_LOGINS.path)} 2>/dev/null || :`,
   };
 }

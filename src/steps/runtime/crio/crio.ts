@@ -8,8 +8,10 @@ import { minorOf } from '../../base/node.ts';
 import { flatIndex, flatRepository, oldOrMissing } from '../../base/repository.ts';
 import type { ContainerRuntime } from '../container-runtime.ts';
 import { damagedImagesStep } from './damaged-images.ts';
-import { registrySteps } from './registries.ts';
+import { CRIO_LOGINS, registrySteps } from './registries.ts';
 import type { Clue, Step } from '../../base/step.ts';
+
+const PROXY_FILE = '/etc/systemd/system/crio.service.d/landfall-proxy.conf';
 
 const PARTS = { unit: 'crio', program: '/usr/bin/crio', socket: '/var/run/crio/crio.sock' } as const;
 
@@ -70,7 +72,7 @@ function crioService(scene: Scene): Step {
       reads: [
         '/etc/crio',
         '/etc/containers',
-        folder(OPTIONAL_FILES.crioProxy),
+        folder(PROXY_FILE),
         ...(scene.cluster.trust === undefined ? [] : [OPTIONAL_FILES.authorities]),
       ],
       program,
@@ -167,9 +169,10 @@ export const CRIO: ContainerRuntime = {
   packageVersion: (locked) => locked,
   settings,
   registries: registrySteps,
+  logins: CRIO_LOGINS,
   service: crioService,
   repairs: (scene) => [damagedImagesStep(scene, STORE)],
-  proxyFile: OPTIONAL_FILES.crioProxy,
+  proxyFile: PROXY_FILE,
   clues: CLUES,
   noCri: {
     means: 'the program behind this socket does not support the interface that kubelet uses (CRI v1)',

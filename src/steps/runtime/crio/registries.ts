@@ -1,18 +1,19 @@
-import {
-  imagePrefix,
-  LOGINS,
-  LOGINS_DIGEST,
-  mirroredRegistries,
-  type Registries,
-} from '../../../model/registries.ts';
+import { imagePrefix, mirroredRegistries, type Registries } from '../../../model/registries.ts';
 import { sh } from '../../../shell/sh.ts';
-import { DISK_CLUES } from '../../base/clues.ts';
 import { check } from '../../kinds/check.ts';
-import { draftPath, folder, moveDraft } from '../../kinds/file.ts';
+import { folder } from '../../kinds/file.ts';
 import { ownFile } from '../../kinds/own-file.ts';
 import type { Scene } from '../../base/phase.ts';
-import { OPTIONAL_FILES } from '../../base/places.ts';
-import type { Secret, Slot, Step } from '../../base/step.ts';
+import type { Step } from '../../base/step.ts';
+import { type LoginsFile, loginsStep } from '../logins.ts';
+
+const PATHS = {
+  /** If several files configure the same registry, the one that sorts last applies. */
+  mirrors: '/etc/containers/registries.conf.d/99-landfall.conf',
+  /** Not in /etc/crio: CRI-O reads it at each pull and does not have to restart when it changes. */
+  logins: '/etc/kubernetes/landfall/registry-logins.json',
+  loginsNamed: '/etc/crio/crio.conf.d/30-landfall-logins.conf',
+} as const;
 
 const SEE = {
   registries: 'https://github.com/containers/image/blob/main/docs/containers-registries.conf.5.md',
@@ -29,7 +30,7 @@ export function registrySteps({ cluster }: Scene): readonly Step[] {
   if (registries === undefined) return [];
   return [
     ...(registries.mirrors.length === 0 ? [] : [mirrors(registries), noOverride(registries)]),
-    ...(registries.logins.length === 0 ? [] : [logins(registries), loginsNamed()]),
+    ...(registries.logins.length === 0 ? [] : [loginsStep(registries, CRIO_LOGINS), loginsNamed()]),
   ];
 }
 
@@ -41,7 +42,7 @@ function mirrors(registries: Registries): Step {
       why: 'Each node pulls its own images. A mirror helps when a registry is slow, limits the number of downloads or blocks this network. Image names stay the same.',
       see: [SEE.registries],
     },
-    { path: OPTIONAL_FILES.mirrors, content: mirrorsText(registries) },
+    { path: PATHS.mirrors, content: mirrorsText(registries) },
   );
 }
 
@@ -68,7 +69,7 @@ function text(value: string): string {
 }
 
 function noOverride(registries: Registries): Step {
-  const dir = folder(OPTIONAL_FILES.mirrors);
+  const dir = folder(PATHS.mirrors);
   const lines = mirroredRegistries(registries).flatMap((of) => [
     `prefix=${text(of)}`,
     `location=${text(of)}`,
@@ -93,7 +94,7 @@ function noOverride(registries: Registries): Step {
       read: sh`
         after=
         for path in ${`${dir}/`}*.conf; do
-          if [ "$path" = ${OPTIONAL_FILES.mirrors} ]; then after=yes
+          if [ "$path" = ${PATHS.mirrors} ]; then after=yes
           elif [ -n "$after" ] && tr -d ' \t' <"$path" | grep -qxF ${lines.flatMap((line) => ['-e', line])}; then echo "$path"; fi
         done 2>/dev/null | grep . || echo none`,
       want: 'none',
@@ -101,60 +102,26 @@ function noOverride(registries: Registries): Step {
   );
 }
 
-function logins(registries: Registries): Step {
-  return loginsStep(registries, {
-    why: 'Private registries refuse a pull without a login. CRI-O reads the passwords from this file at each pull, and only root can read it. Landfall never shows the passwords, only whether the file contains the ones you gave.',
-    see: SEE.auth,
-    path: OPTIONAL_FILES.logins,
-    text: {
-      slot: LOGINS,
-      is: 'the text of that file with your passwords, in the format of containers-auth.json(5)',
-    },
-    digest: LOGINS_DIGEST,
-  });
-}
+const base64 = (text: string): string => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
 
-/** The login file of a container runtime. */
-interface LoginsFile {
-  readonly why: string;
-  readonly see: string;
-  readonly path: string;
-  /** Its full text. */
-  readonly text: Secret;
-  /** The slot with its SHA-256, which is compared instead of the text. */
-  readonly digest: Slot;
-}
-
-/** Writes the registry logins to a file in the format of one runtime. */
-export function loginsStep({ logins: all }: Registries, { why, see, path, text, digest }: LoginsFile): Step {
-  const names = all.map(({ at, user }) => `${user} at ${at}`).join('\n');
-  return {
-    id: 'runtime/logins',
-    title: 'Set the registry logins',
-    why,
-    see: [see],
-    secrets: [text, { slot: digest, is: 'the SHA-256 of that file, with its final newline' }],
-    read: sh`
-      if [ -e ${path} ]; then
-        stat -c '%04a %U:%G' ${path}
-        if [ "$(sha256sum <${path} | cut -c 1-64)" = "$(slot ${digest})" ]; then printf '%s\n' ${names}
-        else echo 'the logins or passwords differ'; fi
-      else echo absent; fi`,
-    want: `0600 root:root\n${names}`,
-    make: sh`
-      mkdir -p ${folder(path)}
-      umask 077
-      printf '%s\n' "$(slot ${text.slot})" >${draftPath(path)}
-      chmod 0600 ${draftPath(path)}
-      chown root:root ${draftPath(path)}
-      ${moveDraft(path)}`,
-    undo: sh`rm -f ${draftPath(path)} ${path}`,
-    clues: DISK_CLUES,
-  };
-}
+/** The file with the logins for registries. */
+export const CRIO_LOGINS: LoginsFile = {
+  why: 'Private registries refuse a pull without a login. CRI-O reads the passwords from this file at each pull, and only root can read it. Landfall never shows the passwords, only whether the file contains the ones you gave.',
+  see: SEE.auth,
+  path: PATHS.logins,
+  text: {
+    slot: 'registry-logins',
+    is: 'the text of that file with your passwords, in the format of containers-auth.json(5)',
+  },
+  digest: 'registry-logins-digest',
+  format: (logins) => {
+    const auths = logins.map(({ at, user, password }) => [at, { auth: base64(`${user}:${password}`) }]);
+    return `${JSON.stringify({ auths: Object.fromEntries(auths) })}\n`;
+  },
+};
 
 function loginsNamed(): Step {
-  const line = `"${OPTIONAL_FILES.logins}"`;
+  const line = `"${PATHS.logins}"`;
   return ownFile(
     {
       id: 'runtime/logins-named',
@@ -163,7 +130,7 @@ function loginsNamed(): Step {
       see: [SEE.crio],
     },
     {
-      path: OPTIONAL_FILES.loginsNamed,
+      path: PATHS.loginsNamed,
       content: `# Written by Landfall: where the logins of registries are.\n[crio.image]\nglobal_auth_file = ${line}\npause_image_auth_file = ${line}\n`,
     },
   );

@@ -3,7 +3,7 @@ import { booleanFlag, countFlag, parseCount, textFlag } from '../base/flags.ts';
 import type { LogsFlags } from '../commands/logs.ts';
 import type { OpenFlags } from '../commands/open.ts';
 
-/* The commands for logs, in the form that cluster.ts describes. */
+/* The commands for monitoring and logging, in the form that cluster.ts describes. */
 
 const MOST_LINES = 10_000;
 
@@ -60,10 +60,10 @@ export const logs = command<LogsFlags>({
 });
 
 export const open = command<OpenFlags>({
-  brief: 'Open the log search in the browser',
+  brief: 'Open dashboards, alerts or logs in the browser',
   more: 'Forwards a port of this machine through a control plane, until you press Ctrl-C. Its sshd must allow TCP forwarding.',
   examples: [
-    ['open logs', 'the page of VictoriaLogs'],
+    ['open monitoring', 'the dashboards of Grafana'],
     ['open logs --password', 'print the password of the page'],
   ],
   flags: {
@@ -73,10 +73,21 @@ export const open = command<OpenFlags>({
   args: [
     {
       placeholder: 'PAGE',
-      brief: 'The page: logs',
+      brief: 'monitoring, alerts, prometheus or logs',
       propose: async () => Object.keys((await import('../../addons/pages.ts')).PAGES),
     },
   ],
   ends: { 1: 'the page has no ready pod' },
   load: async () => (await import('../commands/open.ts')).open,
+});
+
+export const alertsTest = command<object>({
+  brief: 'Send a test alert, and wait until each receiver has accepted it',
+  examples: [
+    ['alerts test', 'after you have changed a receiver'],
+    ['alerts test --json', 'for scripts'],
+  ],
+  flags: {},
+  ends: { 1: 'a receiver has not accepted the alert' },
+  load: async () => (await import('../commands/alerts-test.ts')).alertsTest,
 });

@@ -127,7 +127,8 @@ export async function snapshot(lab: Lab, host: string, objects = true): Promise<
 /** Shell that lists folders, mounts and processes that exist only with a cluster. A snapshot does not contain them. */
 export const LEFT = `
 for path in /etc/kubernetes /etc/cni /etc/crio /opt/cni /var/lib/etcd /var/lib/kubelet /var/lib/cni /var/lib/containers /var/lib/containerd \\
-  /var/lib/crio /var/log/pods /var/log/containers /run/flannel /run/crio /run/containerd /run/containers /opt/containerd /var/lib/landfall /run/landfall-kubectl; do
+  /var/lib/crio /var/log/pods /var/log/containers /run/flannel /run/crio /run/containerd /run/containers /opt/containerd /var/lib/landfall /run/landfall-kubectl \\
+  /usr/local/lib/landfall; do
   if [ -e "$path" ]; then echo "$path"; fi
 done
 ls /run/landfall/runs 2>/dev/null || :

@@ -68,13 +68,11 @@ const email = z.strictObject({
       format: 'no spaces',
       examples: ['alerts'],
     }),
-  password: secret
-    .exactOptional()
-    .meta({
-      description: 'A reference to the password for the login, which is secret.',
-      byDefault: 'no login',
-      ...AS_SECRET,
-    }),
+  password: secret.exactOptional().meta({
+    description: 'A reference to the password for the login, which is secret.',
+    byDefault: 'no login',
+    ...AS_SECRET,
+  }),
 });
 
 const telegram = z.strictObject({

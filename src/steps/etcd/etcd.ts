@@ -210,7 +210,7 @@ function snapshot({ cluster }: Scene, up: StepId): Step {
     make: sh`systemctl start ${SERVICE} || { journalctl -u ${SERVICE} -n 5 -o cat --no-pager; exit 1; }`,
     undo: sh`
       rm -rf ${at}
-      rmdir ${at.slice(0, at.lastIndexOf('/'))} /usr/local/lib/landfall 2>/dev/null || :`,
+      rmdir ${at.slice(0, at.lastIndexOf('/'))} 2>/dev/null || :`,
     clues: [
       ...MISSING,
       {

@@ -8,7 +8,10 @@ export function ownFile(about: About, wanted: WantedFile): Step {
   const { writes: _, ...step } = file(about, wanted);
   const dir = folder(wanted.path);
   const remove = sh`rm -f ${draftPath(wanted.path)} ${wanted.path}`;
-  // The folder exists only for drop-ins of the unit.
-  const undo = dir.endsWith('.service.d') ? sh`${remove}; rmdir ${dir} 2>/dev/null || :` : remove;
+  // These folders exist only for drop-ins of a unit, and for programs of Landfall.
+  const undo =
+    dir.endsWith('.service.d') || dir === '/usr/local/lib/landfall'
+      ? sh`${remove}; rmdir ${dir} 2>/dev/null || :`
+      : remove;
   return { ...step, undo };
 }

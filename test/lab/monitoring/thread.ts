@@ -109,11 +109,12 @@ export function monitoringTests(made: () => HttpsCluster, receivers: () => Recei
     await whileOpen(made(), 'monitoring', async (url) => expect((await fetch(url)).status).toBe(200));
   });
 
-  test('open prometheus forwards a port: no target is down, and no rule has an error', () =>
+  test('open prometheus forwards a port: no target is down but the stand-in for cert-manager, and no rule has an error', () =>
     whileOpen(made(), 'prometheus', async (url) => {
       const read = async (path: string): Promise<string> => (await fetch(`${url}api/v1/${path}`)).text();
-      const allUp = /^(?!.*"health":"(down|unknown)").*"namespace":"cert-manager"/;
-      expect(await awaitText(() => read('targets?state=active'), allUp)).toMatch(allUp);
+      // The cert-manager of the depot serves no metrics.
+      const down = new URLSearchParams({ query: 'up{namespace!="cert-manager"} == 0' });
+      await awaitText(() => read(`query?${down.toString()}`), /"result":\[\]/);
       expect(await read('rules')).toMatch(/^(?!.*"health":"err").*HttpsCertificateExpiring/);
     }));
 

@@ -4,6 +4,11 @@ import { DISPOSABLE } from '../model/platform.ts';
 /** The labels of pods that need not stop an upgrade or a drain. */
 export const DISPOSABLE_POD = { [DISPOSABLE]: 'true' } as const;
 
+/** The tolerations of pods that may run on control planes. */
+export const ON_CONTROL_PLANES = [
+  { key: 'node-role.kubernetes.io/control-plane', operator: 'Exists', effect: 'NoSchedule' },
+] as const;
+
 /** Where the pods of add-ons run. */
 export interface Placement {
   readonly nodes: readonly Node[];
@@ -19,6 +24,6 @@ export function placementOf({ nodes }: Cluster): Placement {
   if (usual.length >= 2) return { nodes: usual, tolerations: [] };
   return {
     nodes: untainted.filter(({ role, workloads }) => workloads || role === 'control-plane'),
-    tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists', effect: 'NoSchedule' }],
+    tolerations: ON_CONTROL_PLANES,
   };
 }

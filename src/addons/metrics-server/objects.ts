@@ -1,5 +1,5 @@
 import type { KubernetesObject } from '../../steps/kinds/manifest.ts';
-import { DISPOSABLE_POD } from '../placement.ts';
+import { DISPOSABLE_POD, ON_CONTROL_PLANES } from '../placement.ts';
 
 /* Upstream's objects, with two differences: two pods, and a certificate that the API server verifies. */
 
@@ -37,7 +37,7 @@ const pod = {
   serviceAccountName: NAME,
   priorityClassName: 'system-cluster-critical',
   nodeSelector: { 'kubernetes.io/os': 'linux' },
-  tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists', effect: 'NoSchedule' }],
+  tolerations: ON_CONTROL_PLANES,
   affinity: {
     podAntiAffinity: {
       preferredDuringSchedulingIgnoredDuringExecution: [

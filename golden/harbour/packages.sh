@@ -399,7 +399,7 @@ sync -f /etc
 }
 
 # ── 7 packages/hold: Hold the Kubernetes packages
-# Without a hold, an ordinary apt upgrade could make kubelet newer than the API server, or restart the container runtime under running pods.
+# Without a hold, an ordinary upgrade of the host’s packages could make kubelet newer than the API server, or restart the container runtime under running pods.
 read_7() {
 probe packages | awk '$3 == "hold" { print $1 }'
 }

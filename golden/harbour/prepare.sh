@@ -470,7 +470,7 @@ systemctl restart systemd-journald.service
 }
 
 # ── 13 journal/logrotate: Rotate the log files in /var/log
-# apt, dpkg and some services write log files in /var/log. logrotate compresses and removes old ones once a day. While its timer is off, the files grow until the disk is full.
+# The package manager and some services write log files in /var/log. logrotate compresses and removes old ones once a day. While its timer is off, the files grow until the disk is full.
 read_13() {
 if [ -x /usr/sbin/logrotate ]; then echo installed; else echo 'not installed'; fi
 systemctl show -p ActiveState,UnitFileState logrotate.timer | sort

@@ -1,25 +1,19 @@
 import type { Encapsulation, NetworkPlugin } from './cluster.ts';
-import type { Runtime } from './runtime.ts';
+import { type KnownRelease, RUNTIME_RELEASES } from './runtime.ts';
 import type { CephSize } from './storage.ts';
 import type { DefaultsNumber } from './settings.ts';
 
+/** These packages always have the version of Kubernetes. */
+export const RELEASE_PACKAGES = ['kubeadm', 'kubelet', 'kubectl'] as const;
+
 /** The packages of the Kubernetes repository that every node has. */
-export const KUBERNETES_PACKAGES = ['kubeadm', 'kubelet', 'kubectl', 'cri-tools', 'kubernetes-cni'] as const;
-
-/** The package of each runtime. */
-export const RUNTIME_PACKAGES = {
-  'cri-o': 'cri-o',
-  containerd: 'containerd.io',
-} as const satisfies Readonly<Record<Runtime, string>>;
-
-/** The field in `keys` of a lock for the repository of each runtime. */
-export const RUNTIME_KEYS = {
-  'cri-o': 'crio',
-  containerd: 'docker',
-} as const satisfies Readonly<Record<Runtime, keyof Lock['keys']>>;
+export const KUBERNETES_PACKAGES = [...RELEASE_PACKAGES, 'cri-tools', 'kubernetes-cni'] as const;
 
 /** The Debian packages whose versions Landfall pins. A lock contains only those runtimes that the nodes use. */
-export const PINNED_PACKAGES = [...KUBERNETES_PACKAGES, ...Object.values(RUNTIME_PACKAGES)] as const;
+export const PINNED_PACKAGES = [
+  ...KUBERNETES_PACKAGES,
+  ...Object.values(RUNTIME_RELEASES).map(({ packageName }) => packageName),
+] as const;
 
 /** One of {@link PINNED_PACKAGES}. */
 export type PinnedPackage = (typeof PINNED_PACKAGES)[number];
@@ -27,8 +21,8 @@ export type PinnedPackage = (typeof PINNED_PACKAGES)[number];
 /** One of {@link KUBERNETES_PACKAGES}. */
 export type KubernetesPackage = (typeof KUBERNETES_PACKAGES)[number];
 
-/** One of {@link RUNTIME_PACKAGES}. */
-export type RuntimePackage = (typeof RUNTIME_PACKAGES)[Runtime];
+/** The package of a container runtime. */
+export type RuntimePackage = KnownRelease['packageName'];
 
 /** The exact version and settings of the network plugin. */
 export interface NetworkLock {
@@ -58,13 +52,13 @@ export interface Lock {
   readonly kubernetes: string;
   /** The defaults that the cluster was created with; absent for the first ones. */
   readonly defaults?: DefaultsNumber;
-  /** Debian package versions with revision: `1.36.3-1.1`. For containerd.io without the distribution: `2.3.5-1`. */
+  /** Debian package versions with revision: `1.36.3-1.1`. A runtime can have a format of its own. */
   readonly packages: Readonly<Record<KubernetesPackage, string> & Partial<Record<RuntimePackage, string>>>;
   /**
    * Fingerprints of the accepted signing keys, by repository; for runtimes only those in use. A lock from an earlier version contains
    * SHA-256 sums of the key files instead, which `withFingerprints` replaces.
    */
-  readonly keys: { readonly kubernetes: string; readonly crio?: string; readonly docker?: string };
+  readonly keys: Readonly<{ kubernetes: string } & Partial<Record<KnownRelease['source']['key'], string>>>;
   readonly network: NetworkLock;
   /** What the section `platform` installs, by name; absent without that section. */
   readonly addons?: Readonly<Record<string, Pin>>;

@@ -25,3 +25,19 @@ export function upstreamVersion(text: string): Version | undefined {
   const parsed = parsePackageVersion(text);
   return parsed && parseVersion(parsed.upstream);
 }
+
+/** How landfall.lock writes the version of a package, with the words for an error. */
+export interface VersionFormat {
+  readonly pattern: RegExp;
+  readonly wanted: string;
+  readonly parts: string;
+  readonly example: string;
+}
+
+/** The format of a {@link PackageVersion}. */
+export const PACKAGE_VERSION_FORMAT: VersionFormat = {
+  pattern: /^\d+\.\d+\.\d+-\d+\.\d+$/,
+  wanted: 'a package version',
+  parts: 'version, revision and build',
+  example: '1.36.3-1.1',
+};

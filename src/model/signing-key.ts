@@ -1,15 +1,20 @@
+import { fieldPerRuntime } from './runtime.ts';
+
 /** A signing key and its file. */
 export interface SigningKey {
   /** 40 hexadecimal digits in upper case. It does not change when upstream extends the expiry date of the key. */
   readonly fingerprint: string;
   /** SHA-256 (hex) of the file. */
   readonly sha256: string;
-  /** When apt stops accepting it (UTC, ISO 8601); absent if it never expires. */
+  /** When hosts stop accepting it (UTC, ISO 8601); absent if it never expires. */
   readonly expires?: string;
 }
 
-/** The names of the repositories whose signing keys are pinned, by their field in a lock. */
-export const REPOSITORIES = { kubernetes: 'Kubernetes', crio: 'CRI-O', docker: 'Docker' } as const;
+/** The repositories whose signing keys are pinned, by their field in a lock. */
+export const REPOSITORIES = {
+  kubernetes: { key: 'kubernetes', title: 'Kubernetes', host: 'pkgs.k8s.io' },
+  ...fieldPerRuntime(({ source }) => [source.key, source]),
+} as const;
 
 /** One of {@link REPOSITORIES}. */
 export type RepositoryName = keyof typeof REPOSITORIES;

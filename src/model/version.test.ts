@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { newestFirst, newestOf } from './newest.ts';
 import { parsePackageVersion, upstreamVersion } from './package-version.ts';
 import {
-  crioFits,
   DEFAULT_MINOR,
   matchesVersion,
   formatVersion,
@@ -78,10 +77,6 @@ describe('skew', () => {
       true,
       false,
     ]);
-  });
-  it('requires CRI-O of the same minor', () => {
-    expect(crioFits(v('1.36.1'), v('1.36.5'))).toBe(true);
-    expect(crioFits(v('1.35.1'), v('1.36.5'))).toBe(false);
   });
   it.each([
     ['1.36.3', '1.36', 'same'],

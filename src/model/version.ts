@@ -80,11 +80,6 @@ export function kubeadmFits(kubeadm: Version, cluster: Version): boolean {
   return behind === 0 || behind === 1;
 }
 
-/** Whether CRI-O supports a kubelet: only equal minors are tested together. */
-export function crioFits(crio: Version, kubelet: Version): boolean {
-  return crio.minor === kubelet.minor;
-}
-
 /** Why Landfall does not install this minor or exact version; undefined if it does, and for other texts. */
 export function whyUnsupported(text: string): string | undefined {
   const wish = parseVersion(text);

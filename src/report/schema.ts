@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { ENCAPSULATIONS, NETWORK_PLUGINS } from '../model/cluster.ts';
-import { RUNTIMES } from '../model/runtime.ts';
+import { fieldPerRuntime, RUNTIMES } from '../model/runtime.ts';
 import type { Facts } from '../model/facts.ts';
 import { KUBERNETES_PACKAGES, type KubernetesPackage, type Lock } from '../model/lock.ts';
 import type { ProblemParts } from '../model/problem.ts';
@@ -157,22 +157,24 @@ const facts = z.object({
       }),
     )
     .exactOptional()
-    .meta({ description: 'the signing keys of the apt repositories, by repository' }),
+    .meta({ description: 'the signing keys of the package repositories, by repository' }),
 } satisfies Readonly<Record<keyof Facts, z.ZodType>>) satisfies z.ZodType<Facts>;
 
 const packages = {
   ...(Object.fromEntries(KUBERNETES_PACKAGES.map((name) => [name, text])) as {
     [name in KubernetesPackage]: typeof text;
   }),
-  'cri-o': text.exactOptional(),
-  'containerd.io': text.exactOptional(),
+  ...fieldPerRuntime(({ packageName }) => [packageName, text.exactOptional()]),
 };
 
 const lock = z
   .object({
     kubernetes: text,
     packages: z.object(packages),
-    keys: z.object({ kubernetes: text, crio: text.exactOptional(), docker: text.exactOptional() }),
+    keys: z.object({
+      kubernetes: text,
+      ...fieldPerRuntime(({ source }) => [source.key, text.exactOptional()]),
+    }),
     network: z
       .object({
         plugin: z.enum(NETWORK_PLUGINS),

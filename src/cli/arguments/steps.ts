@@ -3,7 +3,7 @@ import { purgePhase } from '../../steps/releases/purge.ts';
 import { ETCD_DEFAULTS } from '../../config/schema/etcd-defaults.ts';
 import { CERTIFICATE_DEFAULTS } from '../../config/schema/certificate-defaults.ts';
 import { HOST_DEFAULTS } from '../../config/schema/host-defaults.ts';
-import { CONTAINERD_SERIES } from '../../model/containerd.ts';
+import { DEFAULT_RUNTIME, fieldPerRuntime } from '../../model/runtime.ts';
 import { resolveNetwork } from '../../config/lock/network.ts';
 import { type Cluster, controlPlanes, type Node, workers } from '../../model/cluster.ts';
 import type { Facts } from '../../model/facts.ts';
@@ -58,10 +58,12 @@ export function sampleLock(cluster: Cluster): Lock {
       kubectl: `${exact}-1.1`,
       'cri-tools': `${minor}.0-1.1`,
       'kubernetes-cni': '1.9.0-1.1',
-      'cri-o': `${minor}.0-1.1`,
-      'containerd.io': `${CONTAINERD_SERIES}.5-1`,
+      ...fieldPerRuntime(({ packageName, sampleVersion }) => [
+        packageName,
+        sampleVersion({ minor: Number(exact.split('.')[1]) }),
+      ]),
     },
-    keys: { kubernetes: '0'.repeat(40), crio: '0'.repeat(40), docker: '0'.repeat(40) },
+    keys: { kubernetes: '0'.repeat(40), ...fieldPerRuntime(({ source }) => [source.key, '0'.repeat(40)]) },
     network: sampleNetwork(cluster),
     images: {},
   };
@@ -90,7 +92,7 @@ export const SAMPLE_CLUSTER: Cluster = {
     domain: 'cluster.local',
   },
   certificates: CERTIFICATE_DEFAULTS,
-  runtime: 'cri-o',
+  runtime: DEFAULT_RUNTIME,
   etcd: ETCD_DEFAULTS,
   ssh: {},
   host: { ...HOST_DEFAULTS, ssh: { port: 22322, rootLogin: 'keys', passwords: false } },

@@ -1,7 +1,7 @@
 import { type Cluster, controlPlanes } from '../../model/cluster.ts';
-import { type Lock, RUNTIME_PACKAGES } from '../../model/lock.ts';
+import type { Lock } from '../../model/lock.ts';
 import { PLUGINS } from '../../model/plugin-release.ts';
-import { RUNTIME_TITLES, runtimesOf } from '../../model/runtime.ts';
+import { releasesOf } from '../../model/runtime.ts';
 import type { Crowd } from '../../report/problem.ts';
 import { count } from '../../report/words.ts';
 
@@ -17,8 +17,8 @@ export function componentsOf(cluster: Cluster, lock: Lock): readonly string[] {
   const upstream = (version: string): string => version.replace(/-[^-]*$/, '');
   return [
     `Kubernetes ${lock.kubernetes}`,
-    ...runtimesOf(cluster).map(
-      (runtime) => `${RUNTIME_TITLES[runtime]} ${upstream(lock.packages[RUNTIME_PACKAGES[runtime]] ?? '')}`,
+    ...releasesOf(cluster).map(
+      ({ title, packageName }) => `${title} ${upstream(lock.packages[packageName] ?? '')}`,
     ),
     ...networkPart(lock.network),
     ...(cluster.network.kubeProxy === 'replace' ? ['no kube-proxy'] : []),

@@ -1,7 +1,7 @@
-import { KUBERNETES_PACKAGES, RUNTIME_PACKAGES } from '../../model/lock.ts';
+import { KUBERNETES_PACKAGES } from '../../model/lock.ts';
 import type { Problem } from '../../model/problem.ts';
-import type { Runtime } from '../../model/runtime.ts';
-import { type Draft, listPaths, nodePaths, textAt, valueAt } from './draft.ts';
+import { type Draft, listPaths, textAt, valueAt } from './draft.ts';
+import { draftReleases } from './runtime.ts';
 import { valueProblem } from '../form/page.ts';
 
 /** Packages that every host needs, and the reason. */
@@ -50,11 +50,9 @@ function whyNeeded(draft: Draft, name: string): string | undefined {
 function installed(draft: Draft): readonly string[] {
   const unlessSetTo = (name: string, path: readonly string[], value: unknown): readonly string[] =>
     valueAt(draft, path) === value ? [] : [name];
-  const clusterRuntime = textAt(draft, ['runtime']) ?? 'cri-o';
-  const runtimes = nodePaths(draft).map((node) => textAt(draft, [...node, 'runtime']) ?? clusterRuntime);
   return [
     ...KUBERNETES_PACKAGES,
-    ...runtimes.map((runtime) => RUNTIME_PACKAGES[runtime as Runtime]),
+    ...draftReleases(draft).map(({ packageName }) => packageName),
     'nftables',
     'logrotate',
     ...unlessSetTo('chrony', ['host', 'time', 'service'], 'keep'),

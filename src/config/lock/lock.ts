@@ -1,17 +1,10 @@
 import type * as z from 'zod';
 import type { Cluster } from '../../model/cluster.ts';
-import { CONTAINERD_SERIES, parseContainerd } from '../../model/containerd.ts';
-import {
-  type Lock,
-  type NetworkLock,
-  PINNED_PACKAGES,
-  RUNTIME_KEYS,
-  RUNTIME_PACKAGES,
-} from '../../model/lock.ts';
+import { type Lock, type NetworkLock, RELEASE_PACKAGES } from '../../model/lock.ts';
 import { Problem, Problems } from '../../model/problem.ts';
 import { upstreamVersion } from '../../model/package-version.ts';
-import { runtimesOf } from '../../model/runtime.ts';
-import { crioFits, matchesVersion, formatVersion, parseVersion } from '../../model/version.ts';
+import { releasesOf, RUNTIME_RELEASES } from '../../model/runtime.ts';
+import { matchesVersion, parseVersion } from '../../model/version.ts';
 import { readText } from '../text/file.ts';
 import { foreign } from '../form/foreign.ts';
 import { lockFile } from './schema.ts';
@@ -92,9 +85,8 @@ export function lockedPackages(cluster: Cluster, held: HeldLock): ResolvedPackag
   const { network: _, ...rest } = held;
   const { packages, keys } = rest;
   if (keys === undefined || !meetsVersion(cluster, held)) return undefined;
-  const lacks = runtimesOf(cluster).some(
-    (runtime) =>
-      packages[RUNTIME_PACKAGES[runtime]] === undefined || keys[RUNTIME_KEYS[runtime]] === undefined,
+  const lacks = releasesOf(cluster).some(
+    ({ packageName, source }) => packages[packageName] === undefined || keys[source.key] === undefined,
   );
   return lacks ? undefined : { ...rest, keys };
 }
@@ -107,37 +99,24 @@ export function meetsVersion({ kubernetes }: Cluster, held: HeldLock): boolean {
 }
 
 function contradictions(page: Page, { kubernetes, packages }: z.output<typeof lockFile>): readonly Problem[] {
-  const wanted = parseVersion(kubernetes);
-  return PINNED_PACKAGES.flatMap((name) => {
-    const version = packages[name];
-    if (wanted === undefined || version === undefined) return [];
-    if (name === 'containerd.io') return wrongContainerd(page, version);
-    const found = upstreamVersion(version);
-    const own = name === 'kubeadm' || name === 'kubelet' || name === 'kubectl';
-    if (!own && name !== 'cri-o') return [];
-    if (found !== undefined && (own ? matchesVersion(wanted, found) : crioFits(found, wanted))) return [];
-    const parts = {
-      code: 'lock/contradiction',
-      summary: `packages.${name} does not match Kubernetes ${kubernetes}`,
-      why: own
-        ? 'kubeadm, kubelet and kubectl must have the same version'
-        : 'CRI-O and kubelet are tested together only with the same minor version',
-      try: 'restore the file from git',
-    };
-    const label = `not ${own ? kubernetes : formatVersion({ minor: wanted.minor })}`;
-    return [valueProblem(page, ['packages', name], parts, label)];
-  });
-}
-
-function wrongContainerd(page: Page, version: string): readonly Problem[] {
-  if (parseContainerd(version)?.series === CONTAINERD_SERIES) return [];
-  const parts = {
-    code: 'lock/contradiction',
-    summary: `packages.containerd.io is not containerd ${CONTAINERD_SERIES}`,
-    why: 'Landfall supports only this series with this Kubernetes version',
-    try: 'restore the file from git',
+  const version = parseVersion(kubernetes);
+  if (version === undefined) return [];
+  const contradiction = (name: string, why: string, wanted: string): Problem => {
+    const summary = `packages.${name} does not match Kubernetes ${kubernetes}`;
+    const parts = { code: 'lock/contradiction', summary, why, try: 'restore the file from git' };
+    return valueProblem(page, ['packages', name], parts, `not ${wanted}`);
   };
-  return [valueProblem(page, ['packages', 'containerd.io'], parts, `not ${CONTAINERD_SERIES}`)];
+  const ofKubernetes = RELEASE_PACKAGES.flatMap((name) => {
+    const found = upstreamVersion(packages[name]);
+    if (found !== undefined && matchesVersion(version, found)) return [];
+    return contradiction(name, 'kubeadm, kubelet and kubectl must have the same version', kubernetes);
+  });
+  const ofRuntimes = Object.values(RUNTIME_RELEASES).flatMap(({ packageName, mismatch }) => {
+    const locked = packages[packageName];
+    const wrong = locked === undefined ? undefined : mismatch(locked, version);
+    return wrong === undefined ? [] : contradiction(packageName, wrong.why, wrong.wanted);
+  });
+  return [...ofKubernetes, ...ofRuntimes];
 }
 
 function withAdvice(problems: readonly Problem[]): Problems {

@@ -1,35 +1,27 @@
 import type { Cluster } from '../../model/cluster.ts';
-import { CONTAINERD_SERIES, newestContainerd, parseContainerd } from '../../model/containerd.ts';
 import {
   KUBERNETES_PACKAGES,
   type Lock,
   type PinnedPackage,
-  RUNTIME_KEYS,
-  RUNTIME_PACKAGES,
+  RELEASE_PACKAGES,
   type RuntimePackage,
 } from '../../model/lock.ts';
-import { newestFirst, newestOf } from '../../model/newest.ts';
+import { listVersions, newestFirst, newestOf, noPackage } from '../../model/newest.ts';
 import type { PackageVersion } from '../../model/package-version.ts';
 import { Problem } from '../../model/problem.ts';
-import { RUNTIME_TITLES, runtimesOf } from '../../model/runtime.ts';
+import { releasesOf } from '../../model/runtime.ts';
 import { isFingerprint } from '../../model/signing-key.ts';
 import { formatMinor, versionChange, parseVersion, type Version } from '../../model/version.ts';
 import { type HeldLock, lockedPackages, meetsVersion, type ResolvedPackages } from './lock.ts';
 
-/** These packages always have the same version. */
-const RELEASE = ['kubeadm', 'kubelet', 'kubectl'] as const;
-
 /** The versions of each package in the repositories. */
 type Available = Readonly<Record<string, readonly string[]>>;
-
-/** The maximum number of versions in a message. */
-const LISTED = 8;
 
 /**
  * Chooses the package versions. A lock that matches cluster.yaml is kept, even if there are newer versions. Otherwise
  * kubeadm, kubelet and kubectl get the newest matching version that all three have. cri-tools and kubernetes-cni get
- * the newest version in the repository. CRI-O gets the newest version with the same minor as Kubernetes, containerd
- * the newest of its long-term series. A runtime that is missing in the lock is added to it.
+ * the newest version in the repository. Each container runtime chooses its own version. A runtime that is missing in
+ * the lock is added to it.
  * @param available the versions of each package in the repositories of the Kubernetes minor version, in any order
  * @param keys the fingerprints of the signing keys as downloaded now, by repository: `kubernetes`, `crio`, `docker`
  * @param held the content of the lock file, if there is one
@@ -77,10 +69,10 @@ function pluginImages(held: HeldLock | undefined): Lock['images'] {
 function fetchedKeys(cluster: Cluster, keys: Readonly<Record<string, string>>): Lock['keys'] | Problem {
   const kubernetes = keys['kubernetes'] ?? '';
   if (!isFingerprint(kubernetes)) return noKey('Kubernetes');
-  const own = runtimesOf(cluster).map((runtime) => [runtime, keys[RUNTIME_KEYS[runtime]] ?? ''] as const);
-  const lacking = own.find(([, key]) => !isFingerprint(key));
-  if (lacking !== undefined) return noKey(RUNTIME_TITLES[lacking[0]]);
-  return { kubernetes, ...Object.fromEntries(own.map(([runtime, key]) => [RUNTIME_KEYS[runtime], key])) };
+  const own = releasesOf(cluster);
+  const lacking = own.find(({ source }) => !isFingerprint(keys[source.key] ?? ''));
+  if (lacking !== undefined) return noKey(lacking.title);
+  return { kubernetes, ...Object.fromEntries(own.map(({ source }) => [source.key, keys[source.key]])) };
 }
 
 /** A Kubernetes version and its packages. */
@@ -90,7 +82,7 @@ function choose(wanted: Version, text: string, available: Available): Chosen | P
   const of = (name: PinnedPackage) => available[name] ?? [];
   const empty = KUBERNETES_PACKAGES.find((name) => newestFirst(of(name)).length === 0);
   if (empty !== undefined) return noPackage(empty, wanted);
-  const [kubeadm, ...others] = RELEASE.map((name) => newestFirst(of(name)));
+  const [kubeadm, ...others] = RELEASE_PACKAGES.map((name) => newestFirst(of(name)));
   const upstream = (kubeadm ?? [])
     .map((version) => version.upstream)
     .find(
@@ -121,13 +113,10 @@ function chooseRuntimes(
 ): Partial<Record<RuntimePackage, string>> | Problem {
   const minor = parseVersion(kubernetes)?.minor ?? 0;
   const chosen: Partial<Record<RuntimePackage, string>> = {};
-  for (const runtime of runtimesOf(cluster)) {
-    const name = RUNTIME_PACKAGES[runtime];
-    const versions = available[name] ?? [];
-    const newest = runtime === 'cri-o' ? newestOf(versions, { minor })?.text : newestContainerd(versions);
-    const version = known[name] ?? newest;
-    if (version !== undefined) chosen[name] = version;
-    else return runtime === 'cri-o' ? noCrio(minor, versions) : noContainerd(versions);
+  for (const { packageName, chooseVersion } of releasesOf(cluster)) {
+    const version = known[packageName] ?? chooseVersion(available[packageName] ?? [], { minor });
+    if (version instanceof Problem) return version;
+    chosen[packageName] = version;
   }
   return chosen;
 }
@@ -159,17 +148,8 @@ function noKey(repository: string): Problem {
   return new Problem({
     code: 'repository/key',
     summary: `the signing key of the ${repository} repository could not be downloaded`,
-    why: 'apt accepts packages only with this key, and landfall.lock records its fingerprint',
+    why: 'hosts accept packages only with this key, and landfall.lock records its fingerprint',
     try: 'check that the first host can connect to the repository, and that no proxy answers with its own page',
-  });
-}
-
-function noPackage(name: string, wanted: Version): Problem {
-  return new Problem({
-    code: 'version/no-package',
-    summary: `the repository for Kubernetes ${formatMinor(wanted.minor)} does not contain ${name}`,
-    why: 'a mirror could be incomplete, or a proxy could answer with its own page',
-    try: 'open the repository from the first host, then run the command again',
   });
 }
 
@@ -185,39 +165,11 @@ function noVersion(
   return new Problem({
     code: 'version/not-available',
     summary: `Kubernetes ${text} is not in the package repository`,
-    saw: `newest first: ${listed(whole)}`,
+    saw: `newest first: ${listVersions(whole)}`,
     why: 'packages appear hours or days after a release, and later on mirrors',
     try:
       newest === undefined
         ? 'wait, and run the command again'
         : `kubernetes: "${newest}"   or wait for ${text}`,
   });
-}
-
-function noContainerd(versions: readonly string[]): Problem {
-  const found = versions.flatMap((text) => parseContainerd(text)?.text ?? []);
-  return new Problem({
-    code: 'version/not-available',
-    summary: `the repository of Docker does not contain containerd ${CONTAINERD_SERIES}`,
-    saw: listed([...new Set(found)]),
-    why: 'Landfall needs this series. A mirror could be incomplete, or a proxy could answer with its own page',
-    try: 'open the repository from the first host, or use runtime: cri-o',
-  });
-}
-
-function noCrio(minor: number, versions: readonly string[]): Problem {
-  if (newestFirst(versions).length === 0) return noPackage('cri-o', { minor });
-  return new Problem({
-    code: 'version/not-available',
-    summary: `the CRI-O repository does not contain version ${formatMinor(minor)}`,
-    saw: `newest first: ${listed(newestFirst(versions).map((version) => version.text))}`,
-    why: 'a new CRI-O minor version appears some days after that of Kubernetes, and both must be the same',
-    try: `kubernetes: "${formatMinor(minor - 1)}"   or wait`,
-  });
-}
-
-function listed(versions: readonly string[]): string {
-  if (versions.length === 0) return 'none';
-  const more = versions.length - LISTED;
-  return versions.slice(0, LISTED).join(', ') + (more > 0 ? ` and ${more} older` : '');
 }

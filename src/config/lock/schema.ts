@@ -1,18 +1,18 @@
 import * as z from 'zod';
 import { ENCAPSULATIONS, NETWORK_PLUGINS } from '../../model/cluster.ts';
+import { PACKAGE_VERSION_FORMAT, type VersionFormat } from '../../model/package-version.ts';
+import { fieldPerRuntime } from '../../model/runtime.ts';
 import { MIN_POD_MTU, MAX_POD_MTU } from '../../model/pod-path.ts';
 import { CHART_VERSION } from '../schema/format.ts';
 import { CEPH_SIZES } from '../../model/storage.ts';
 import { DEFAULTS_NUMBERS } from '../../model/settings.ts';
 
-const version = z
-  .string()
-  .regex(/^\d+\.\d+\.\d+-\d+\.\d+$/)
-  .meta({
-    wanted: 'a package version',
-    format: 'version, revision and build: 1.36.3-1.1',
-    examples: ['1.36.3-1.1'],
-  });
+const versionIn = ({ pattern, wanted, parts, example }: VersionFormat): z.ZodString =>
+  z
+    .string()
+    .regex(pattern)
+    .meta({ wanted, format: `${parts}: ${example}`, examples: [example] });
+const version = versionIn(PACKAGE_VERSION_FORMAT);
 const signingKey = z
   .string()
   .regex(/^([0-9A-F]{40}|[0-9a-f]{64})$/)
@@ -53,23 +53,16 @@ export const lockFile = z.strictObject({
       kubectl: version,
       'cri-tools': version,
       'kubernetes-cni': version,
-      'cri-o': version.exactOptional(),
-      'containerd.io': z
-        .string()
-        .regex(/^\d+\.\d+\.\d+-\d+$/)
-        .exactOptional()
-        .meta({
-          wanted: 'a package version without its distribution',
-          format: 'version and revision: 2.3.5-1',
-          examples: ['2.3.5-1'],
-        }),
+      ...fieldPerRuntime(({ packageName, versionFormat }) => [
+        packageName,
+        versionIn(versionFormat).exactOptional(),
+      ]),
     })
     .meta({ description: 'The version of each pinned package.' }),
   keys: z
     .strictObject({
       kubernetes: signingKey,
-      crio: signingKey.exactOptional(),
-      docker: signingKey.exactOptional(),
+      ...fieldPerRuntime(({ source }) => [source.key, signingKey.exactOptional()]),
     })
     .optional()
     .meta({ description: 'The fingerprints of the accepted signing keys of the repositories.' }),

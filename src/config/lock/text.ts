@@ -2,6 +2,7 @@ import { stringify } from 'yaml';
 import { replaceFile } from '../../files/replace.ts';
 import { type Lock, type NetworkLock, PINNED_PACKAGES } from '../../model/lock.ts';
 import { Problem } from '../../model/problem.ts';
+import { REPOSITORIES } from '../../model/signing-key.ts';
 import { readText } from '../text/file.ts';
 import { showable } from '../text/text.ts';
 
@@ -9,8 +10,6 @@ const HEADER = `# The exact versions chosen for cluster.yaml, written by landfal
 # signing keys, the network plugin, image digests. Keep this file in git beside cluster.yaml: with it, the same
 # cluster.yaml makes the same cluster next year and on a colleague's machine. Do not edit it; git restores it.
 `;
-
-const KEYS = ['kubernetes', 'crio', 'docker'] as const;
 
 function present(name: string, value: string | undefined): readonly (readonly [string, string])[] {
   return value === undefined ? [] : [[name, value]];
@@ -26,7 +25,7 @@ export function lockText(lock: Lock): string {
     kubernetes: lock.kubernetes,
     defaults: lock.defaults,
     packages: Object.fromEntries(PINNED_PACKAGES.flatMap((name) => present(name, lock.packages[name]))),
-    keys: Object.fromEntries(KEYS.flatMap((name) => present(name, lock.keys[name]))),
+    keys: Object.fromEntries(Object.values(REPOSITORIES).flatMap(({ key }) => present(key, lock.keys[key]))),
     network: {
       ...networkInOrder(lock.network),
       files: sorted(lock.network.files),

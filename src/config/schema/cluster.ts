@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { ENCAPSULATIONS, KUBE_PROXY_MODES, NETWORK_PLUGINS } from '../../model/cluster.ts';
 import { MIN_POD_MTU, MAX_POD_MTU } from '../../model/pod-path.ts';
-import { RUNTIMES } from '../../model/runtime.ts';
+import { DEFAULT_RUNTIME, RUNTIMES } from '../../model/runtime.ts';
 import { CIDR, DEVICE, DOMAIN, ENDPOINT, IPV4, NAME, VERSION } from './format.ts';
 import { etcd } from './etcd.ts';
 import { certificates } from './certificates.ts';
@@ -224,12 +224,12 @@ export const clusterFile = z.strictObject({
   network: network.prefault({}).meta({ description: 'The network plugin and the networks of the cluster.' }),
   runtime: z
     .enum(RUNTIMES)
-    .default('cri-o')
+    .default(DEFAULT_RUNTIME)
     .meta({
       description:
         'The container runtime: `cri-o`, or `containerd` from the packages of Docker. A single node can have another one (`nodes[].runtime`).',
       why: 'CRI-O is made for Kubernetes only, and each minor version of Kubernetes has its own release. Most clusters use containerd, and many tools are tested with it.',
-      examples: ['cri-o', 'containerd'],
+      examples: [...RUNTIMES],
     }),
   etcd: etcd.prefault({}).meta({
     description: 'etcd, the database of the cluster. It runs on every control plane.',

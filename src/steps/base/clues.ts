@@ -72,7 +72,7 @@ export const IMAGE_CLUES: readonly Clue[] = [
   },
   {
     match: /short-name|ambiguous list/i,
-    means: 'the image name does not contain a registry, and CRI-O does not guess one',
+    means: 'the image name does not contain a registry, and the container runtime does not guess one',
     try: 'use the full name: docker.io/library/nginx:1.28.0',
     diagnosis: 'H27',
   },

@@ -57,10 +57,6 @@ export const FILES = {
   /** Sorts after `99-sysctl.conf`, the link to /etc/sysctl.conf, so its values apply at boot. */
   sysctls: '/etc/sysctl.d/99-zz-landfall.conf',
   crictl: '/etc/crictl.yaml',
-  /** Sorts after `10-crio.conf` of the package, so its values apply. */
-  crio: '/etc/crio/crio.conf.d/20-landfall.conf',
-  /** The file of the package, which disables the part of containerd that kubelet uses. */
-  containerd: '/etc/containerd/config.toml',
   /** The cluster that this host belongs to. */
   owner: '/etc/kubernetes/landfall/cluster',
   kubeadm: '/etc/kubernetes/landfall/kubeadm.yaml',
@@ -154,7 +150,7 @@ export const NOTES = {
   modules: `${ORIGINALS}/modules`,
   /** The names of the packages that were installed, or removed but not purged. */
   packages: `${ORIGINALS}/packages`,
-  /** Which of {@link FOLDERS} existed. */
+  /** Which of the folders that a cluster uses existed. */
   folders: `${ORIGINALS}/folders`,
   /**
    * Folders that were symbolic links, each with its target after a space. The package manager removes such a link
@@ -189,41 +185,28 @@ export const ACTION_NOTES = {
   timers: `${STATE_FOLDER}/timers`,
 } as const;
 
-/** Folders (and a lock file) that appear while a cluster runs. Reset removes those that did not exist before. */
+/** Folders (and a lock file) that appear while a cluster runs, besides those of the container runtimes. Reset removes those that did not exist before. */
 export const FOLDERS = [
   '/etc/cni',
-  '/etc/containerd',
-  '/etc/crio',
-  '/etc/containers',
   '/etc/kubernetes',
   '/opt/cni',
-  '/opt/containerd',
   '/root/.kube',
-  '/run/containerd',
-  '/run/crio',
   '/run/calico',
   '/run/cilium',
-  '/run/containers',
-  '/run/crun',
   '/run/flannel',
   '/run/landfall-kubectl',
   '/run/nodeagent',
   '/run/nri',
   '/run/runc',
   '/run/xtables.lock',
-  '/usr/libexec/crio',
   '/usr/libexec/kubernetes',
   '/var/lib/calico',
   '/var/lib/cilium',
   '/var/lib/cni',
-  '/var/lib/containerd',
-  '/var/lib/containers',
-  '/var/lib/crio',
   '/var/lib/etcd',
   '/var/lib/kubelet',
   '/var/log/calico',
   '/var/log/containers',
-  '/var/log/crio',
   '/var/log/pods',
   '/var/run/kubernetes',
 ] as const;

@@ -68,7 +68,7 @@ function logrotate({ installFromDistribution, remove, clues }: OsFamily): Step {
   return {
     id: 'journal/logrotate',
     title: 'Rotate the log files in /var/log',
-    why: 'apt, dpkg and some services write log files in /var/log. logrotate compresses and removes old ones once a day. While its timer is off, the files grow until the disk is full.',
+    why: 'The package manager and some services write log files in /var/log. logrotate compresses and removes old ones once a day. While its timer is off, the files grow until the disk is full.',
     see: ['man 8 logrotate'],
     read: sh`
       if [ -x /usr/sbin/logrotate ]; then echo installed; else echo 'not installed'; fi

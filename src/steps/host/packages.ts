@@ -1,4 +1,4 @@
-import { KUBERNETES_PACKAGES, type PinnedPackage, RUNTIME_PACKAGES } from '../../model/lock.ts';
+import { KUBERNETES_PACKAGES, type PinnedPackage } from '../../model/lock.ts';
 import { sh } from '../../shell/sh.ts';
 import { needsNft } from '../access/firewall.ts';
 import { osFamilyOf } from '../os/families.ts';
@@ -23,9 +23,9 @@ export function pinnedPackages(scene: PackageScene): readonly Required<WantedPac
   const versionOf = (name: PinnedPackage): string => {
     const version = scene.lock.packages[name];
     if (version === undefined) throw new Error(`the lock was resolved without ${name}`);
-    return name === RUNTIME_PACKAGES[runtime.id] ? runtime.packageVersion(version, scene.facts) : version;
+    return name === runtime.release.packageName ? runtime.packageVersion(version, scene.facts) : version;
   };
-  const names = [...KUBERNETES_PACKAGES, RUNTIME_PACKAGES[runtime.id]].sort();
+  const names = [...KUBERNETES_PACKAGES, runtime.release.packageName].sort();
   return names.map((name) => ({ name, version: versionOf(name) }));
 }
 
@@ -127,8 +127,8 @@ export function packageSteps(scene: Scene): readonly Step[] {
     {
       id: 'packages/hold',
       title: 'Hold the Kubernetes packages',
-      why: 'Without a hold, an ordinary apt upgrade could make kubelet newer than the API server, or restart the container runtime under running pods.',
-      see: ['man 8 apt-mark'],
+      why: 'Without a hold, an ordinary upgrade of the host’s packages could make kubelet newer than the API server, or restart the container runtime under running pods.',
+      see: [osFamilyOf(scene.facts).manuals.hold],
       probes: [states],
       read: sh`probe packages | awk '$3 == "hold" { print $1 }'`,
       want: names.join('\n'),

@@ -5,6 +5,7 @@ import { lines, type Shell, sh } from '../../shell/sh.ts';
 import { DISK_CLUES } from '../base/clues.ts';
 import { type LineMarks, restoreLines, setNameAddresses } from './hosts-file.ts';
 import { draftPath, file } from '../kinds/file.ts';
+import { CONTAINER_RUNTIMES } from '../runtime/runtimes.ts';
 import { osFamilyOf } from '../os/families.ts';
 import { removeFolders, restoreKernelSettings } from './leftovers.ts';
 import { nodeAddress } from '../base/node.ts';
@@ -32,17 +33,20 @@ export function prepareSteps(scene: Scene): readonly Step[] {
   return endpointName(scene);
 }
 
+/** The folders of every runtime are recorded, because a node can change its runtime later. */
+const ALL_FOLDERS = [
+  ...FOLDERS,
+  ...Object.values(CONTAINER_RUNTIMES).flatMap(({ folders }) => folders),
+].toSorted();
+
 /** The files whose originals are copied. */
 export function originalFiles({ facts }: Pick<Scene, 'facts'>): readonly string[] {
   const { updateFiles, repositoryFiles } = osFamilyOf(facts);
-  const files = Object.values(FILES);
-  const [updates, repositories] = [files.indexOf(FILES.kubectlCompletion), files.indexOf(FILES.crictl)];
   return [
-    ...files.slice(0, updates),
+    ...Object.values(FILES),
     ...updateFiles,
-    ...files.slice(updates, repositories),
     ...Object.values(repositoryFiles).flatMap(({ key, list }) => [key, list]),
-    ...files.slice(repositories),
+    ...Object.values(CONTAINER_RUNTIMES).map(({ settingsFile }) => settingsFile),
     CILIUM_SETTINGS,
   ];
 }
@@ -71,9 +75,9 @@ function recordState(scene: Scene): Step {
             cp -a "$path" ${draftFolder}"$path"
           fi
         done
-        for path in ${FOLDERS}; do if [ -e "$path" ]; then echo "$path"; fi; done >${draftFolder}/folders
-        for path in ${FOLDERS}; do if [ -L "$path" ]; then echo "$path $(readlink "$path")"; fi; done >${draftFolder}/links
-        for path in ${FOLDERS}; do
+        for path in ${ALL_FOLDERS}; do if [ -e "$path" ]; then echo "$path"; fi; done >${draftFolder}/folders
+        for path in ${ALL_FOLDERS}; do if [ -L "$path" ]; then echo "$path $(readlink "$path")"; fi; done >${draftFolder}/links
+        for path in ${ALL_FOLDERS}; do
           if [ -d "$path" ] && [ -z "$(find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found)" ]; then echo "$path"; fi
         done >${draftFolder}/empty
         ${listPackages} | sort -u >${draftFolder}/packages
@@ -85,7 +89,7 @@ function recordState(scene: Scene): Step {
       fi
       mv -T ${draftFolder} ${ORIGINALS}`,
     undo: sh`
-      ${removeFolders(FOLDERS)}
+      ${removeFolders(ALL_FOLDERS)}
       ${restoreKernelSettings}
       systemctl daemon-reload
       if ${listPackages} ${PINNED_PACKAGES} 2>/dev/null | grep -qvxFf ${NOTES.packages} 2>/dev/null; then

@@ -1,4 +1,3 @@
-import { RUNTIME_PACKAGES } from '../../model/lock.ts';
 import type { Runtime } from '../../model/runtime.ts';
 import { lines, sh } from '../../shell/sh.ts';
 import { setLine } from '../kinds/line.ts';
@@ -27,7 +26,7 @@ export function oldRuntimeRemoved(scene: Scene, former: Runtime): Step {
     .filter(({ id }) => !SHARED.includes(id))
     .toReversed()
     .flatMap(({ undo }) => (undo === undefined ? [] : [undo]));
-  const name = RUNTIME_PACKAGES[former];
+  const name = CONTAINER_RUNTIMES[former].release.packageName;
   const family = osFamilyOf(scene.facts);
   // Only its pods are stopped: all other containers belong to the new runtime by now.
   const remove = sh`
@@ -42,7 +41,7 @@ export function oldRuntimeRemoved(scene: Scene, former: Runtime): Step {
     )}
     ${family.releaseHold([name])} >/dev/null 2>&1 || :
     ${family.remove([name])}
-    # The file belongs to the package of CRI-O, which deletes it even if it was changed.
+    # The file belongs to the package of a runtime, which deletes it even if it was changed.
     if ! [ -e ${FILES.crictl} ]; then
       ${setLine(FILES.crictl, '^runtime-endpoint:', `runtime-endpoint: ${criSocket(scene)}`)}
     fi

@@ -96,6 +96,8 @@ export interface OsFamily {
 
   /** The commands that hints name. The names of packages follow them. */
   readonly byHand: { readonly install: string; readonly reinstall: string; readonly remove: string };
+  /** The manual pages that steps refer to. */
+  readonly manuals: { readonly install: string; readonly hold: string };
   /** Why packages cannot be installed, and why a file cannot be downloaded. */
   readonly clues: { readonly packages: readonly Clue[]; readonly download: readonly Clue[] };
   /** The folders of the package manager: downloaded packages, and its database below /var/lib. */

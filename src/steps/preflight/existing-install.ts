@@ -1,3 +1,4 @@
+import { DEFAULT_RUNTIME } from '../../model/runtime.ts';
 import { sh } from '../../shell/sh.ts';
 import { MANIFEST_FOLDER } from '../etcd/local.ts';
 import { check } from '../kinds/check.ts';
@@ -27,7 +28,7 @@ const LEFTOVERS = [
   '/var/snap/k8s',
   '/var/snap/kubelet',
   '/etc/systemd/system/kubelet.service',
-  '/etc/systemd/system/crio.service',
+  `/etc/systemd/system/${CONTAINER_RUNTIMES[DEFAULT_RUNTIME].unit}.service`,
   ...['kubeadm', 'kubelet', 'k3s'].flatMap((name) => [`/usr/local/sbin/${name}`, `/usr/local/bin/${name}`]),
 ] as const;
 

@@ -1,9 +1,9 @@
 import type { Cluster } from '../../model/cluster.ts';
 import type { Facts, HostAddress, HostLink } from '../../model/facts.ts';
-import { KUBERNETES_PACKAGES, RUNTIME_KEYS, RUNTIME_PACKAGES } from '../../model/lock.ts';
+import { KUBERNETES_PACKAGES } from '../../model/lock.ts';
 import { Problem } from '../../model/problem.ts';
-import { RUNTIMES, runtimesOf } from '../../model/runtime.ts';
-import { isFingerprint, type RepositoryName, type SigningKey } from '../../model/signing-key.ts';
+import { DEFAULT_RUNTIME, RUNTIME_RELEASES, RUNTIMES, runtimesOf } from '../../model/runtime.ts';
+import { isFingerprint, REPOSITORIES, type SigningKey } from '../../model/signing-key.ts';
 import { DEFAULTS_NUMBERS } from '../../model/settings.ts';
 import { RECORD_FUNCTIONS } from '../../shell/compile.ts';
 import { parseRecords } from '../../shell/parse.ts';
@@ -46,7 +46,7 @@ export interface FactsRequest {
 export const HAS_JOINED = sh`[ -s /etc/kubernetes/kubelet.conf ] && [ -e ${FILES.initialised} ]`;
 
 /** The runtimes that are upgraded together with Kubernetes. */
-const FOLLOWERS = RUNTIMES.filter((id) => CONTAINER_RUNTIMES[id].followsKubernetes);
+const FOLLOWERS = RUNTIMES.filter((id) => RUNTIME_RELEASES[id].followsKubernetes);
 
 /** The shell that prints each fact, by name. */
 const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
@@ -81,7 +81,7 @@ const FACT_SCRIPTS: Readonly<Record<string, Shell>> = {
   recovering: sh`if [ -s ${RECOVERY.begun} ] || [ -n "$(ls ${RECOVERY.manifests})" ]; then echo yes; fi`,
   versions: sh`
     if ${HAS_JOINED}; then
-      ${DEFAULT_FAMILY.packageStates(['kubelet', ...FOLLOWERS.map((id) => RUNTIME_PACKAGES[id])]).run} | sed -n 's/^\([^ ]* [0-9.]*\)-.*/\1/p'
+      ${DEFAULT_FAMILY.packageStates(['kubelet', ...FOLLOWERS.map((id) => RUNTIME_RELEASES[id].packageName)]).run} | sed -n 's/^\([^ ]* [0-9.]*\)-.*/\1/p'
       sed -n 's/^ *image: .*[/]kube-apiserver:v/apiServer /p' /etc/kubernetes/manifests/kube-apiserver.yaml
       if [ -e ${UPGRADE_NOTE} ]; then echo 'unfinished yes'; fi
       if [ -e ${BEFORE_UPGRADE}/versions ]; then sed 's/^/before:/' ${BEFORE_UPGRADE}/versions; fi
@@ -113,11 +113,11 @@ export function repositories(
   family: OsFamily = DEFAULT_FAMILY,
 ): Readonly<Record<string, Shell>> {
   const minor = minorOf(version);
-  const runtimes = cluster === undefined ? (['cri-o'] as const) : runtimesOf(cluster);
+  const runtimes = cluster === undefined ? ([DEFAULT_RUNTIME] as const) : runtimesOf(cluster);
   const all: Readonly<Record<string, RepositoryIndex>> = {
     kubernetes: flatIndex(kubernetesRepository(minor), KUBERNETES_PACKAGES),
     ...Object.fromEntries(
-      runtimes.map((id) => [RUNTIME_KEYS[id], CONTAINER_RUNTIMES[id].index(minor, family)]),
+      runtimes.map((id) => [RUNTIME_RELEASES[id].source.key, CONTAINER_RUNTIMES[id].index(minor, family)]),
     ),
   };
   return Object.fromEntries(
@@ -208,7 +208,7 @@ function kubernetesVersions(text: string, installed: Facts['runtimes'] = []): Pi
   const { kubelet, apiServer, unfinished } = said;
   // With two runtimes, one of them is being replaced.
   const follower = installed.length === 1 ? FOLLOWERS.find((id) => id === installed[0]) : undefined;
-  const runtime = follower && said[RUNTIME_PACKAGES[follower]];
+  const runtime = follower && said[RUNTIME_RELEASES[follower].packageName];
   const { upgradeTo, ...packages } = Object.fromEntries(
     pairs(text).flatMap(([name, value]) =>
       name.startsWith('before:') ? [[name.slice('before:'.length), value] as const] : [],
@@ -351,13 +351,6 @@ function membership(text: string): Pick<Facts, 'member' | 'remains'> {
   return remains.length === 0 ? {} : { remains };
 }
 
-/** The host name of each repository, by the name of its key in landfall.lock. */
-const REPOSITORY_HOSTS: readonly (readonly [RepositoryName, string])[] = [
-  ['kubernetes', 'pkgs.k8s.io'],
-  ['crio', 'download.opensuse.org'],
-  ['docker', 'download.docker.com'],
-];
-
 function availability(
   facts: ReadonlyMap<string, { status: string; text: string }>,
   { repositoryFiles, clues }: OsFamily,
@@ -366,7 +359,7 @@ function availability(
   const keys: Record<string, string> = {};
   const files = keyFiles(facts.get('signing_keys')?.text ?? '');
   const signingKeys: Record<string, SigningKey> = {};
-  for (const [name, host] of REPOSITORY_HOSTS) {
+  for (const { key: name, host } of Object.values(REPOSITORIES)) {
     const file = files.get(repositoryFiles[name].key);
     if (file !== undefined) signingKeys[name] = file;
     const fact = facts.get(name);

@@ -1,5 +1,5 @@
-import { KUBERNETES_PACKAGES, RUNTIME_KEYS } from '../../model/lock.ts';
-import { runtimeOf } from '../../model/runtime.ts';
+import { KUBERNETES_PACKAGES } from '../../model/lock.ts';
+import { RUNTIME_RELEASES, runtimeOf } from '../../model/runtime.ts';
 import { acceptedKeys } from '../../model/signing-key.ts';
 import { lines, sh } from '../../shell/sh.ts';
 import { osFamilyOf } from '../os/families.ts';
@@ -69,15 +69,16 @@ function lockedPackages(scene: Scene): Step {
   const { cluster, lock, node } = scene;
   const family = osFamilyOf(scene.facts);
   const all = repositories(lock.kubernetes, cluster, family);
-  const asked = (['kubernetes', RUNTIME_KEYS[runtimeOf(cluster, node)]] as const).flatMap((name) => {
-    const ask = all[name];
-    const wanted = pinnedPackages(scene).filter(
-      (one) => KUBERNETES_PACKAGES.some((known) => known === one.name) === (name === 'kubernetes'),
-    );
-    return ask === undefined
-      ? []
-      : [
-          sh`
+  const asked = (['kubernetes', RUNTIME_RELEASES[runtimeOf(cluster, node)].source.key] as const).flatMap(
+    (name) => {
+      const ask = all[name];
+      const wanted = pinnedPackages(scene).filter(
+        (one) => KUBERNETES_PACKAGES.some((known) => known === one.name) === (name === 'kubernetes'),
+      );
+      return ask === undefined
+        ? []
+        : [
+            sh`
             if said=$( (
             ${ask}
             ) 2>/dev/null ); then
@@ -91,8 +92,9 @@ function lockedPackages(scene: Scene): Step {
                 *) echo "the key fetched has the fingerprint $3, accepted was "${lock.keys[name] ?? ''} ;;
               esac
             else printf '%s\n' "$said"; fi`,
-        ];
-  });
+          ];
+    },
+  );
   return check(
     {
       id: 'rejoin/packages',

@@ -1,5 +1,5 @@
 import type { Facts } from '../../model/facts.ts';
-import type { Runtime } from '../../model/runtime.ts';
+import type { KnownRelease, Runtime } from '../../model/runtime.ts';
 import type { Shell } from '../../shell/sh.ts';
 import type { DiskUse } from '../base/disk-use.ts';
 import type { Scene } from '../base/phase.ts';
@@ -13,6 +13,8 @@ export interface ContainerRuntime {
   readonly id: Runtime;
   /** Its name in texts. */
   readonly title: string;
+  /** Its package and its versions. */
+  readonly release: KnownRelease;
   /** Its systemd unit. */
   readonly unit: string;
   readonly program: string;
@@ -23,11 +25,11 @@ export interface ContainerRuntime {
   readonly repository: (scene: Pick<Scene, 'lock' | 'facts'>) => PackageRepository;
   /** Where a host reads the versions in that repository. */
   readonly index: (minor: string, family: OsFamily) => RepositoryIndex;
-  /** Whether it has a release for each minor version of Kubernetes, and must be upgraded with it. */
-  readonly followsKubernetes: boolean;
   /** The version of its package on a host, from the one in landfall.lock. */
   readonly packageVersion: (locked: string, facts: Facts) => string;
 
+  /** The file with Landfall's settings. */
+  readonly settingsFile: string;
   /** The steps that configure it, before it starts. */
   readonly settings: (scene: Scene) => readonly Step[];
   /** The steps for mirrors and logins, before it starts. */
@@ -50,7 +52,7 @@ export interface ContainerRuntime {
   /** A pattern for the folders with the unpacked layers of its images. */
   readonly layers: Shell;
   readonly diskUse: readonly DiskUse[];
-  /** The folders that only it uses. */
+  /** The folders that only it uses. Reset removes those that did not exist before. */
   readonly folders: readonly string[];
   /** Packages of others that listen on the same socket, as regular expressions; absent if there are none. */
   readonly othersPackages?: readonly string[];

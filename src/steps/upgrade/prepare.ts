@@ -49,7 +49,7 @@ export function downloaded(scene: Scene): Step {
     id: 'upgrade/packages',
     title: `Download the packages of ${scene.lock.kubernetes}`,
     why: 'A node is out of service while its packages are replaced. With all packages already there, this takes seconds, and a repository that does not answer cannot stop the upgrade halfway.',
-    see: ['man 8 apt-get'],
+    see: [osFamilyOf(scene.facts).manuals.install],
     after: ['packages/known'],
     read: sh`{ ${listDownloads(packages)}; } | grep . || echo 'all packages are there'`,
     want: 'all packages are there',

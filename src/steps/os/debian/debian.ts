@@ -59,6 +59,7 @@ export const DEBIAN: OsFamily = {
   download,
   downloadOptions,
 
+  manuals: { install: 'man 8 apt-get', hold: 'man 8 apt-mark' },
   byHand: { install: 'apt-get install', reinstall: 'apt-get install --reinstall', remove: 'apt-get purge' },
   clues: { packages: APT_CLUES, download: FETCH_CLUES },
   diskUse: {

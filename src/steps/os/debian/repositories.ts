@@ -21,7 +21,7 @@ export function listFile({ id, line }: PackageRepository): {
 /** Adds a repository and its signing key. */
 export function addRepository(repository: PackageRepository, pin: string): readonly Step[] {
   const { id, why, keyAddresses, see } = repository;
-  const name = REPOSITORIES[id];
+  const name = REPOSITORIES[id].title;
   return [
     {
       id: `packages/${id}-key`,

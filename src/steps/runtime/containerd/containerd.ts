@@ -1,3 +1,4 @@
+import { CONTAINERD_RELEASE } from '../../../model/runtimes/containerd.ts';
 import { heredoc, sh } from '../../../shell/sh.ts';
 import { DISK_CLUES } from '../../base/clues.ts';
 import { check } from '../../kinds/check.ts';
@@ -5,10 +6,13 @@ import { draftPath, folder, moveDraft, restoreFile } from '../../kinds/file.ts';
 import { service } from '../../kinds/unit.ts';
 import { kubeadmImages } from '../../base/kubeadm-images.ts';
 import type { Scene } from '../../base/phase.ts';
-import { FILES, OPTIONAL_FILES } from '../../base/places.ts';
+import { OPTIONAL_FILES } from '../../base/places.ts';
 import type { ContainerRuntime } from '../container-runtime.ts';
 import { CERTS_FOLDER, CONTAINERD_LOGINS, containerdRegistrySteps } from './registries.ts';
 import type { Clue, Step } from '../../base/step.ts';
+
+/** The file of the package, which disables the part of containerd that kubelet uses. */
+const SETTINGS_FILE = '/etc/containerd/config.toml';
 
 const PROXY_FILE = '/etc/systemd/system/containerd.service.d/landfall-proxy.conf';
 
@@ -96,7 +100,7 @@ function containerdService(scene: Scene): Step {
       unit,
       // containerd reads certs.d at each pull. Programs written in Go read the trusted CA certificates only once, when they start.
       reads: [
-        FILES.containerd,
+        SETTINGS_FILE,
         MORE,
         folder(PROXY_FILE),
         ...(scene.cluster.trust === undefined ? [] : [OPTIONAL_FILES.authorities]),
@@ -108,7 +112,7 @@ function containerdService(scene: Scene): Step {
 }
 
 function config(scene: Scene): Step {
-  const path = FILES.containerd;
+  const path = SETTINGS_FILE;
   return {
     id: 'runtime/containerd-config',
     title: 'Configure containerd for kubelet',
@@ -212,12 +216,13 @@ function noOverride(scene: Scene): Step {
 /** containerd, which Docker uses too. The repository of Docker has its packages. */
 export const CONTAINERD: ContainerRuntime = {
   id: 'containerd',
-  title: 'containerd',
+  title: CONTAINERD_RELEASE.title,
+  release: CONTAINERD_RELEASE,
   ...PARTS,
   repository: ({ facts }) => {
     const address = repositoryFor(facts.os);
     return {
-      id: 'docker',
+      id: CONTAINERD_RELEASE.source.key,
       why: 'The containerd of the distribution is often a 1.x version, and kubelet 1.38 and later do not start with it. The containerd project publishes no packages, but Docker does for each release of the distribution. Nothing else from Docker is installed.',
       line: `${address} ${facts.codename} stable`,
       keyAddresses: [`${address}/gpg`],
@@ -228,11 +233,11 @@ export const CONTAINERD: ContainerRuntime = {
   index: (_, { architecture }) => ({
     index: sh`${repositoryFor('')}"$(. /etc/os-release; echo "$ID/dists/$VERSION_CODENAME")/stable/binary-$(${architecture})/Packages"`,
     key: sh`${repositoryFor('')}"$(. /etc/os-release; echo "$ID")/gpg"`,
-    packages: ['containerd.io'],
+    packages: [CONTAINERD_RELEASE.packageName],
   }),
   // Docker adds the release of the distribution to the version.
-  followsKubernetes: false,
   packageVersion: (locked, { os, osVersion, codename }) => `${locked}~${os}.${osVersion}~${codename}`,
+  settingsFile: SETTINGS_FILE,
   settings,
   registries: containerdRegistrySteps,
   logins: CONTAINERD_LOGINS,
@@ -259,7 +264,7 @@ export const CONTAINERD: ContainerRuntime = {
   folders: ['/etc/containerd', '/opt/containerd', '/run/containerd', '/var/lib/containerd'],
   othersPackages: ['containerd', 'containerd[.]io'],
   isInstalled: ({ repositoryFiles }) =>
-    sh`[ -e ${repositoryFiles.docker.list} ] && [ -e ${PARTS.program} ] && grep -qs '^# Written by Landfall' ${FILES.containerd}`,
+    sh`[ -e ${repositoryFiles.docker.list} ] && [ -e ${PARTS.program} ] && grep -qs '^# Written by Landfall' ${SETTINGS_FILE}`,
   // The shims of containerd run on without it, each with a container.
   removeRemains: sh`
     pkill -KILL -f ${'^[^ ]*containerd-shim-runc-v2 .*-namespace k8s[.]io'} 2>/dev/null || :

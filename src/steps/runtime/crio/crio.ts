@@ -1,15 +1,19 @@
+import { CRIO_RELEASE } from '../../../model/runtimes/crio.ts';
 import { sh } from '../../../shell/sh.ts';
 import { folder, restoreFile, writeOutput } from '../../kinds/file.ts';
 import { service } from '../../kinds/unit.ts';
 import { kubeadmImages } from '../../base/kubeadm-images.ts';
 import type { Scene } from '../../base/phase.ts';
-import { FILES, OPTIONAL_FILES } from '../../base/places.ts';
+import { OPTIONAL_FILES } from '../../base/places.ts';
 import { minorOf } from '../../base/node.ts';
 import { flatIndex, flatRepository, oldOrMissing } from '../../base/repository.ts';
 import type { ContainerRuntime } from '../container-runtime.ts';
 import { damagedImagesStep } from './damaged-images.ts';
 import { CRIO_LOGINS, registrySteps } from './registries.ts';
 import type { Clue, Step } from '../../base/step.ts';
+
+/** Sorts after `10-crio.conf` of the package, so its values apply. */
+const SETTINGS_FILE = '/etc/crio/crio.conf.d/20-landfall.conf';
 
 const PROXY_FILE = '/etc/systemd/system/crio.service.d/landfall-proxy.conf';
 
@@ -121,7 +125,7 @@ function stateFolder(): Step {
 }
 
 function pauseImage(scene: Scene): Step {
-  const path = FILES.crio;
+  const path = SETTINGS_FILE;
   return {
     id: 'runtime/pause-image',
     title: 'Set the pause image for CRI-O',
@@ -156,17 +160,18 @@ function pauseImage(scene: Scene): Step {
 /** CRI-O, which is made for Kubernetes alone. It has a release for each minor version. */
 export const CRIO: ContainerRuntime = {
   id: 'cri-o',
-  title: 'CRI-O',
+  title: CRIO_RELEASE.title,
+  release: CRIO_RELEASE,
   ...PARTS,
   repository: ({ lock }) => ({
-    id: 'crio',
+    id: CRIO_RELEASE.source.key,
     why: oldOrMissing('CRI-O'),
     ...flatRepository(repositoryOf, minorOf(lock.kubernetes)),
     see: 'https://github.com/cri-o/packaging/blob/main/README.md',
   }),
-  index: (minor) => flatIndex(repositoryOf(minor), ['cri-o']),
-  followsKubernetes: true,
+  index: (minor) => flatIndex(repositoryOf(minor), [CRIO_RELEASE.packageName]),
   packageVersion: (locked) => locked,
+  settingsFile: SETTINGS_FILE,
   settings,
   registries: registrySteps,
   logins: CRIO_LOGINS,

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { runLocal } from '../ssh/spawned.ts';
 
 const MAIN = new URL('./main.ts', import.meta.url);
+const BUILT = fileURLToPath(new URL('../../dist/bin/main.js', import.meta.url));
 
 /** All files and packages that these files import, directly or indirectly. Dynamic imports do not count. */
 function loadedAtOnce(...roots: readonly URL[]): {
@@ -39,8 +40,7 @@ function loadedAtOnce(...roots: readonly URL[]): {
 
 /** Runs a shell script in which `"$@"` is landfall, to redirect its streams. */
 function inShell(script: string, env: Readonly<Record<string, string | undefined>> = {}) {
-  const tsx = fileURLToPath(new URL('../../node_modules/.bin/tsx', import.meta.url));
-  return runLocal(['sh', '-c', script, 'sh', tsx, fileURLToPath(MAIN)], {
+  return runLocal(['sh', '-c', script, 'sh', process.execPath, BUILT], {
     env,
     signal: AbortSignal.timeout(50_000),
   });
@@ -48,11 +48,11 @@ function inShell(script: string, env: Readonly<Record<string, string | undefined
 
 describe('closed or broken streams', () => {
   test.each<[string, string, string]>([
-    ['standard input', '"$@" explain kernel <&-', '0'],
-    ['standard output', '"$@" explain kernel >&-', '0'],
-    ['standard error', '"$@" explain nonsense 2>&-', '2'],
-    ['all of them', '"$@" explain nonsense <&- >&- 2>&-', '2'],
-    ['standard error on a full disk', '"$@" explain nonsense 2>/dev/full', '2'],
+    ['standard input', '"$@" explain kernel/ip-forward <&-', '0'],
+    ['standard output', '"$@" explain kernel/ip-forward >&-', '0'],
+    ['standard error', '"$@" -f /no/such.yaml validate 2>&-', '2'],
+    ['all of them', '"$@" -f /no/such.yaml validate <&- >&- 2>&-', '2'],
+    ['standard error on a full disk', '"$@" -f /no/such.yaml validate 2>/dev/full', '2'],
   ])('%s: the exit code is the same', async (_, command, status) => {
     const ended = await inShell(`{ ${command}; echo "ended with $?" >&3; } 3>&1 >/dev/null`);
     expect([ended.stdout, ended.stderr]).toEqual([`ended with ${status}\n`, '']);
@@ -60,7 +60,7 @@ describe('closed or broken streams', () => {
 
   test('a reader of standard error may exit early', async () => {
     const ended = await inShell(
-      '{ "$@" explain nonsense 2>&1 >/dev/null; echo "ended with $?" >&2; } | exit 0',
+      '{ "$@" -f /no/such.yaml validate 2>&1 >/dev/null; echo "ended with $?" >&2; } | exit 0',
     );
     expect(ended.stderr).toBe('ended with 2\n');
   });
@@ -103,8 +103,7 @@ describe('starting up', () => {
   });
 
   test('a reader of standard output may exit early', async () => {
-    const tsx = fileURLToPath(new URL('../../node_modules/.bin/tsx', import.meta.url));
-    const child = spawn(tsx, [fileURLToPath(MAIN), 'explain', '--json'], {
+    const child = spawn(process.execPath, [BUILT, 'explain', '--json'], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let err = '';

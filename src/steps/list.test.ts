@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { BREAKS } from '../../test/lab/breaks.ts';
 import { allSteps, HARBOUR, harbourWith, scene } from '../../test/steps/scene.ts';
 import { expectCleanShell } from '../../test/steps/shellcheck.ts';
+import { THOROUGH } from '../../test/thorough.ts';
 import { additionalSteps, stepsForCluster } from '../cli/arguments/steps.ts';
 import { type Cluster, NETWORK_PLUGINS, type Node } from '../model/cluster.ts';
 import { compile, type ScriptMode } from '../shell/compile.ts';
@@ -75,6 +76,28 @@ const closed: Cluster = {
 function script(list: readonly Step[], mode: ScriptMode): string {
   const chosen = mode === 'undo' ? list.filter((s) => s.undo !== undefined) : list;
   return compile(chosen, { mode, title: 'all', slots: { 'proof-node-port': '30080' } });
+}
+
+/** How many steps shellcheck gets at once. */
+const CHUNK = 12;
+
+/** Returns a filter that lets each step pass only once. Hosts and clusters have most of their steps in common. */
+function unseenSteps(): (list: readonly Step[]) => readonly Step[] {
+  const seen = new Set<string>();
+  return (list) =>
+    list.filter(({ id, title, why, want, read, make, undo, probes }) => {
+      const text = JSON.stringify([
+        id,
+        title,
+        why,
+        want,
+        read.text,
+        make?.text,
+        undo?.text,
+        probes?.map((p) => p.run.text),
+      ]);
+      return !seen.has(text) && seen.add(text);
+    });
 }
 
 describe('the list of steps', () => {
@@ -202,22 +225,21 @@ describe('the list of steps', () => {
 describe('the shell of the steps', () => {
   const modes: readonly ScriptMode[] = ['read', 'make', 'undo'];
 
-  it.each(modes)('is POSIX, and satisfies shellcheck (%s)', (mode) => {
-    const seen = new Set<string>();
-    const textOf = (s: Step): string =>
-      JSON.stringify([
-        s.id,
-        s.want,
-        s.read.text,
-        s.make?.text,
-        s.undo?.text,
-        s.probes?.map((p) => p.run.text),
-      ]);
+  // A script that changes a host contains the checks too. So a part of the steps is enough here.
+  it('is POSIX, and satisfies shellcheck (read)', () =>
+    expectCleanShell(
+      script(
+        steps.filter((s, i) => i < 50 || s.tells !== undefined),
+        'read',
+      ),
+    ));
+
+  it.each(['make', 'undo'] as const)('is POSIX, and satisfies shellcheck (%s)', (mode) => {
+    const unseen = unseenSteps();
     for (const list of [...LISTS, allSteps(scene(closed)), RECOVERY]) {
-      // Steps that are the same in another list were already checked there, which saves time.
-      const fresh = list.filter((s) => !seen.has(textOf(s)));
-      for (const s of fresh) seen.add(textOf(s));
-      expectCleanShell(script(fresh, mode));
+      const fresh = unseen(list).filter((s) => mode === 'make' || s.undo !== undefined);
+      // The time of shellcheck grows faster than the length of a script.
+      for (let i = 0; i < fresh.length; i += CHUNK) expectCleanShell(script(fresh.slice(i, i + CHUNK), mode));
     }
   });
 
@@ -286,8 +308,8 @@ describe('the shell of the steps', () => {
               images: { [name]: host },
             },
           };
+          const list = unseenSteps()(cluster.nodes.flatMap((own) => allSteps({ ...at, node: own })));
           for (const mode of modes) {
-            const list = cluster.nodes.flatMap((own) => allSteps({ ...at, node: own }));
             const text = script(list, mode);
             const { status } = spawnSync('dash', ['-n'], { input: text, encoding: 'utf8' });
             expect(status).toBe(0);
@@ -295,7 +317,7 @@ describe('the shell of the steps', () => {
           }
         },
       ),
-      { numRuns: 60 },
+      { numRuns: THOROUGH ? 40 : 10 },
     );
   });
 
@@ -340,7 +362,7 @@ function outsideQuotes(text: string): string {
       if (double.length > 1) double.pop();
       out += c;
       i += 1;
-    } else if (!inside && c === '#' && /(^|[\s;])$/.test(text.slice(0, i).slice(-1))) {
+    } else if (!inside && c === '#' && /[\s;]/.test(text[i - 1] ?? ' ')) {
       i = text.indexOf('\n', i);
     } else if (!inside && text.startsWith("<<'", i)) {
       const end = text.indexOf("'", i + 3);

@@ -85,26 +85,38 @@ function slim(step: Step): Step {
   };
 }
 
-const KEPT = new Map<string, readonly Step[]>();
+type Cache = Map<string, readonly Step[]>;
 
-/** Caches the steps of a phase. They depend only on the nodes, on which of them have joined, and on which hosts are away. */
+const CACHES = new Map<string, Cache>();
+let last: { readonly scene: Scene; readonly cache: Cache } | undefined;
+
+/** The cache for a state of the cluster. Steps depend only on the nodes, on which of them have joined, and on which hosts are away. */
+function cacheFor(scene: Scene): Cache {
+  const { cluster, hosts, away } = scene;
+  // The key is as long as the cluster is large, and all scenes of a survey have the same one.
+  if (last?.scene.cluster === cluster && last.scene.hosts === hosts && last.scene.away === away)
+    return last.cache;
+  const members = Object.entries(hosts).map(([name, { member, remains, kubernetes }]) => [
+    name,
+    member,
+    remains,
+    kubernetes,
+  ]);
+  const key = JSON.stringify([cluster.kubernetes, cluster.nodes.map(({ name }) => name), members, away]);
+  const cache: Cache = CACHES.get(key) ?? new Map();
+  CACHES.set(key, cache);
+  last = { scene, cache };
+  return cache;
+}
+
+/** Caches the steps of a phase. */
 function kept(phase: Phase): Phase {
   return {
     ...phase,
     steps: (scene: Scene) => {
-      const { cluster, node, hosts, away } = scene;
-      const members = Object.entries(hosts).map(([name, { member, remains, kubernetes }]) => [
-        name,
-        member,
-        remains,
-        kubernetes,
-      ]);
-      const names = cluster.nodes.map(({ name }) => name);
-      const key = JSON.stringify([phase.id, cluster.kubernetes, names, node.name, members, away]);
-      const known = KEPT.get(key);
-      if (known !== undefined) return known;
-      const steps = phase.steps(scene).map(slim);
-      KEPT.set(key, steps);
+      const [cache, key] = [cacheFor(scene), `${phase.id} ${scene.node.name}`];
+      const steps = cache.get(key) ?? phase.steps(scene).map(slim);
+      cache.set(key, steps);
       return steps;
     },
   };

@@ -1,20 +1,9 @@
-import { spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Facts } from '../../src/model/facts.ts';
 import type { Step } from '../../src/steps/base/step.ts';
-import { HARBOUR, inRoot, runPiece, scene, step } from './scene.ts';
+import { interruptible, type Piece } from './interruptible.ts';
+import { allSteps, HARBOUR, scene, stepIn } from './scene.ts';
 
 /*
  * A model of a host's SSH access: the files on its disk, the ports that its sshd (or systemd for it) listens on, and a timer. The
@@ -62,11 +51,9 @@ const OWN = ['mv', 'rm', 'cp'];
 /** The modeled host. */
 export interface Door {
   readonly step: (id: string) => Step;
-  readonly run: (
-    id: string,
-    piece: 'read' | 'make' | 'undo',
-    endBefore?: number,
-  ) => { readonly status: number | null; readonly text: string; readonly calls: number };
+  readonly run: (id: string, piece: Piece) => { readonly status: number | null; readonly text: string };
+  /** Interrupts a step before each program that it calls. Returns the number of calls. */
+  readonly interruptEverywhere: (id: string, piece: Piece, look: (cut: number) => void) => number;
   readonly listening: () => readonly number[];
   /** Reboots the host. Afterwards it listens on the ports in its configuration. */
   readonly reboot: () => void;
@@ -77,8 +64,6 @@ export interface Door {
   readonly isArmed: () => boolean;
   readonly put: (path: string, text: string) => void;
   readonly has: (path: string) => boolean;
-  /** Saves the state of the host. Returns a function that restores it. */
-  readonly keep: () => () => void;
   readonly remove: () => void;
 }
 
@@ -88,57 +73,39 @@ export function door(
   firewall: readonly number[] = [],
   wish: number = 22322,
 ): Door {
-  const home = mkdtempSync(join(tmpdir(), 'landfall-door-'));
-  const folders = [home];
-  const bin = join(home, 'bin');
-  const at = (path: string): string => join(home, path);
+  const host = interruptible({
+    ...Object.fromEntries(Object.entries(PROGRAMS).map(([name, text]) => [name, `${COMMON}${text}`])),
+    ...Object.fromEntries(OWN.map((name) => [name, `exec /usr/bin/${name} "$@"`])),
+  });
+  const { at, shell } = host;
   const put = (path: string, text: string): void => {
     mkdirSync(join(at(path), '..'), { recursive: true });
     writeFileSync(at(path), text);
   };
-  for (const folder of ['bin', 'etc/ssh/sshd_config.d', 'run/sshd', 'var/lib'])
+  for (const folder of ['etc/ssh/sshd_config.d', 'run/sshd', 'var/lib'])
     mkdirSync(at(folder), { recursive: true });
   put('etc/ssh/sshd_config', 'Include /etc/ssh/sshd_config.d/*.conf\n');
   put('listening', '22\n');
   put('other-ports', 'none\n');
   if (by === 'socket') put('socket', '');
-  put('common', COMMON);
-  // The lock gives each program of a pipeline its own number.
-  const count = `exec 8>>"$H/turn"; /usr/bin/flock 8; n=$(($(cat "$H/calls" 2>/dev/null || echo 0) + 1)); echo "$n" >"$H/calls"; [ "$n" != "$END_BEFORE" ] || kill -9 0; exec 8>&-`;
-  for (const [name, text] of [
-    ...Object.entries(PROGRAMS),
-    ...OWN.map((name) => [name, `exec /usr/bin/${name} "$@"`] as const),
-  ]) {
-    writeFileSync(join(bin, name), `#!/bin/sh\nH=${home}; . "$H/common"\n${count}\n${text}\n`);
-    chmodSync(join(bin, name), 0o755);
-  }
   // Nothing changes here during a wait, so `sleep` returns immediately.
-  writeFileSync(join(bin, 'sleep'), '#!/bin/sh\n');
-  chmodSync(join(bin, 'sleep'), 0o755);
+  writeFileSync(at('bin/sleep'), '#!/bin/sh\n', { mode: 0o755 });
   const facts: Partial<Facts> = { ssh: { by, login: 'root' } };
   const cluster = { ...HARBOUR, host: { ...HARBOUR.host, ssh: { port: wish } } };
-  const found = (id: string): Step => inRoot(home, step(id, scene(cluster, facts)));
+  const steps = allSteps(scene(cluster, facts));
+  const found = (id: string): Step => host.moved(stepIn(steps, id));
   const ports = (): readonly number[] =>
     readFileSync(at('listening'), 'utf8')
       .split('\n')
       .filter((line) => line !== '')
       .map(Number);
-  const shell = (text: string): void => {
-    spawnSync('dash', ['-c', `PATH=${bin}:$PATH; ${text}`], {
-      encoding: 'utf8',
-      env: { ...process.env, H: home },
-    });
-  };
   return {
     step: found,
-    run: (id, piece, endBefore) => {
-      rmSync(at('calls'), { force: true });
-      const { status, stdout, stderr } = runPiece(found(id), piece, bin, {
-        END_BEFORE: String(endBefore ?? 0),
-      });
-      const calls = existsSync(at('calls')) ? Number(readFileSync(at('calls'), 'utf8')) : 0;
-      return { status, text: `${stdout}${stderr}`.trim(), calls };
+    run: (id, piece) => {
+      const { status, stdout, stderr } = host.run(found(id), piece);
+      return { status, text: `${stdout}${stderr}`.trim() };
     },
+    interruptEverywhere: (id, piece, look) => host.interruptEverywhere(found(id), piece, look),
     listening: ports,
     reboot: () => {
       for (const gone of ['run', 'timer']) rmSync(at(gone), { recursive: true, force: true });
@@ -159,19 +126,6 @@ export function door(
     isArmed: () => existsSync(at('timer')),
     put,
     has: (path) => existsSync(at(path)),
-    keep: () => {
-      const kept = mkdtempSync(join(tmpdir(), 'landfall-door-'));
-      folders.push(kept);
-      const isState = (path: string): boolean => path !== bin;
-      cpSync(home, kept, { recursive: true, preserveTimestamps: true, filter: isState });
-      return () => {
-        for (const name of readdirSync(home))
-          if (isState(at(name))) rmSync(at(name), { recursive: true, force: true });
-        cpSync(kept, home, { recursive: true, preserveTimestamps: true });
-      };
-    },
-    remove: () => {
-      for (const folder of folders) rmSync(folder, { recursive: true, force: true });
-    },
+    remove: host.remove,
   };
 }

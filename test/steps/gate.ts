@@ -1,19 +1,8 @@
-import { spawnSync } from 'node:child_process';
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Firewall } from '../../src/model/firewall.ts';
-import { HARBOUR, inRoot, runPiece, scene, step } from './scene.ts';
+import type { Step } from '../../src/steps/base/step.ts';
+import { interruptible, type Piece } from './interruptible.ts';
+import { allSteps, HARBOUR, scene, stepIn } from './scene.ts';
 
 /*
  * A model of a host's firewall: the files on its disk, the rules in its kernel, and a timer. nft and systemd are stand-ins on the
@@ -45,11 +34,9 @@ const OWN = ['mv', 'rm', 'cp', 'cat', 'chmod', 'sync'];
 
 /** The modeled host. */
 export interface Gate {
-  readonly run: (
-    id: string,
-    piece: 'read' | 'make' | 'undo',
-    endBefore?: number,
-  ) => { readonly status: number | null; readonly text: string; readonly calls: number };
+  readonly run: (id: string, piece: Piece) => { readonly status: number | null; readonly text: string };
+  /** Interrupts the change of a step before each program that it calls. Returns the number of calls. */
+  readonly interruptEverywhere: (id: string, look: (cut: number) => void) => number;
   readonly right: (id: string) => boolean;
   /** Returns the rules in the kernel; empty if there are none. */
   readonly kernel: () => string;
@@ -70,40 +57,23 @@ export interface Gate {
 
 /** Creates a host without firewall rules. */
 export function gate(first: Firewall): Gate {
-  const home = mkdtempSync(join(tmpdir(), 'landfall-gate-'));
-  const folders = [home];
-  const bin = join(home, 'bin');
-  const at = (path: string): string => join(home, path);
-  for (const folder of ['bin', 'etc/systemd/system', 'run', 'var/lib'])
-    mkdirSync(at(folder), { recursive: true });
-  const count = `exec 8>>"$H/turn"; /usr/bin/flock 8; n=$(($(/bin/cat "$H/calls" 2>/dev/null || echo 0) + 1)); echo "$n" >"$H/calls"; [ "$n" != "$END_BEFORE" ] || kill -9 0; exec 8>&-`;
-  for (const [name, text] of [
-    ...Object.entries(PROGRAMS),
-    ...OWN.map((name) => [name, `exec /bin/${name} "$@"`] as const),
-  ]) {
-    writeFileSync(join(bin, name), `#!/bin/sh\nH=${home}\n${count}\n${text}\n`);
-    chmodSync(join(bin, name), 0o755);
-  }
-  let firewall = first;
-  const run: Gate['run'] = (id, piece, endBefore) => {
-    rmSync(at('calls'), { force: true });
-    const found = inRoot(home, step(id, scene({ ...HARBOUR, firewall })));
-    const { status, stdout, stderr } = runPiece(found, piece, bin, { END_BEFORE: String(endBefore ?? 0) });
-    const calls = existsSync(at('calls')) ? Number(readFileSync(at('calls'), 'utf8')) : 0;
-    return { status, text: `${piece === 'read' ? stdout : stdout + stderr}`.trim(), calls };
-  };
-  const shell = (text: string): void => {
-    spawnSync('dash', ['-c', `PATH=${bin}:$PATH; ${text}`], {
-      encoding: 'utf8',
-      env: { ...process.env, END_BEFORE: '0' },
-    });
+  const host = interruptible({
+    ...PROGRAMS,
+    ...Object.fromEntries(OWN.map((name) => [name, `exec /bin/${name} "$@"`])),
+  });
+  const { at, shell } = host;
+  for (const folder of ['etc/systemd/system', 'run', 'var/lib']) mkdirSync(at(folder), { recursive: true });
+  const stepsFor = (firewall: Firewall): readonly Step[] => allSteps(scene({ ...HARBOUR, firewall }));
+  let steps = stepsFor(first);
+  const found = (id: string): Step => host.moved(stepIn(steps, id));
+  const run: Gate['run'] = (id, piece) => {
+    const { status, stdout, stderr } = host.run(found(id), piece);
+    return { status, text: `${piece === 'read' ? stdout : stdout + stderr}`.trim() };
   };
   return {
     run,
-    right: (id) => {
-      const { want } = inRoot(home, step(id, scene({ ...HARBOUR, firewall })));
-      return run(id, 'read').text === want;
-    },
+    interruptEverywhere: (id, look) => host.interruptEverywhere(found(id), 'make', look),
+    right: (id) => run(id, 'read').text === found(id).want,
     kernel: () => (existsSync(at('kernel')) ? readFileSync(at('kernel'), 'utf8') : ''),
     setKernel: (text) => writeFileSync(at('kernel'), text),
     reboot: () => {
@@ -121,21 +91,9 @@ export function gate(first: Firewall): Gate {
     isArmed: () => existsSync(at('timer')),
     has: (path) => existsSync(at(path)),
     wish: (other) => {
-      firewall = other;
+      steps = stepsFor(other);
     },
-    keep: () => {
-      const kept = mkdtempSync(join(tmpdir(), 'landfall-gate-'));
-      folders.push(kept);
-      const isState = (path: string): boolean => path !== bin;
-      cpSync(home, kept, { recursive: true, preserveTimestamps: true, filter: isState });
-      return () => {
-        for (const name of readdirSync(home))
-          if (isState(at(name))) rmSync(at(name), { recursive: true, force: true });
-        cpSync(kept, home, { recursive: true, preserveTimestamps: true });
-      };
-    },
-    remove: () => {
-      for (const folder of folders) rmSync(folder, { recursive: true, force: true });
-    },
+    keep: host.keep,
+    remove: host.remove,
   };
 }

@@ -60,7 +60,11 @@ export function allSteps(at: Scene = scene()): readonly Step[] {
 }
 
 export function step(id: string, at: Scene = scene()): Step {
-  const found = allSteps(at).find((s) => s.id === id);
+  return stepIn(allSteps(at), id);
+}
+
+export function stepIn(steps: readonly Step[], id: string): Step {
+  const found = steps.find((s) => s.id === id);
   if (found === undefined) throw new Error(`there is no step ${id}`);
   return found;
 }

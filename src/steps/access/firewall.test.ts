@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Gate, gate } from '../../../test/steps/gate.ts';
 import { allSteps, HARBOUR, scene, step } from '../../../test/steps/scene.ts';
-import { THOROUGH } from '../../../test/thorough.ts';
 import type { Firewall } from '../../model/firewall.ts';
 
 const OLD: Firewall = { mode: 'enforce', allow: [] };
@@ -135,7 +134,7 @@ describe('the rules of a host', () => {
     expect([one.kernel(), one.isArmed()]).toEqual([was, false]);
   });
 
-  /** Interrupts a step before each program it calls and checks the state after that. Without THOROUGH, before every second one. */
+  /** Interrupts a step before each program it calls and checks the state after that. */
   function cutEverywhere(
     before: (one: Gate) => void,
     id: string,
@@ -143,13 +142,7 @@ describe('the rules of a host', () => {
   ): number {
     const one = host();
     before(one);
-    const back = one.keep();
-    for (let cut = 1; ; cut += THOROUGH ? 1 : 2) {
-      const { calls } = one.run(id, 'make', cut);
-      if (calls < cut) return cut - 1;
-      look(one, cut);
-      back();
-    }
+    return one.interruptEverywhere(id, (cut) => look(one, cut));
   }
 
   it.each(['first ones', 'others', 'others, while still others are on trial'] as const)(

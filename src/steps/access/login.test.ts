@@ -1,6 +1,5 @@
 import { afterEach, describe, expect, it, test } from 'vitest';
 import { type Door, door } from '../../../test/steps/door.ts';
-import { THOROUGH } from '../../../test/thorough.ts';
 
 let open: Door[] = [];
 afterEach(() => {
@@ -111,7 +110,7 @@ describe.each(WAYS)('the SSH port of a host with an ssh %s', (by) => {
     expect(one.has('etc/ssh/sshd_config.d/00-landfall-port.conf')).toBe(false);
   });
 
-  /** Interrupts a step before each program it calls and checks the state after that. Without THOROUGH, before every fifth one. */
+  /** Interrupts a step before each program it calls and checks the state after that. */
   function cutEverywhere(
     before: (one: Door) => void,
     id: string,
@@ -120,13 +119,7 @@ describe.each(WAYS)('the SSH port of a host with an ssh %s', (by) => {
   ): number {
     const one = at(by);
     before(one);
-    const back = one.keep();
-    for (let cut = THOROUGH || by === 'service' ? 1 : 2; ; cut += THOROUGH ? 1 : 5) {
-      const { calls } = one.run(id, piece, cut);
-      if (calls < cut) return cut - 1;
-      look(one, cut);
-      back();
-    }
+    return one.interruptEverywhere(id, piece, (cut) => look(one, cut));
   }
 
   /** One of the two ports in cluster.yaml is open, now and after the timeout. */

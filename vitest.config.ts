@@ -17,13 +17,13 @@ const BY_LENGTH = [
   'upgrade-faults',
   'upgrade-workers',
   'join',
-  // These four mostly run without a cluster, so they fit beside the five hosts of `members`.
+  // These two begin without a cluster, so they fit beside the four hosts of `members`.
+  'break-cluster',
   'failures',
+  'create',
+  'released',
   'lab',
   'two',
-  'half-done',
-  'break-cluster',
-  'create',
   'node-truth',
   'break-host',
   'login',
@@ -45,7 +45,6 @@ const BY_LENGTH = [
   'firewall',
   'lost-data',
   'undone',
-  'released',
   'system',
   'plugins',
   'host',
@@ -61,7 +60,7 @@ const THREAD = ['test/lab/create.test.ts'];
  * a `kubeadm init` that was interrupted, a cluster of the released version, an
  * upgrade of Kubernetes, https, monitoring, and three control planes that fail, restart, leave and come back.
  */
-const CI = ['members', 'upgrade', 'half-done', 'released', 'lab', 'failures', 'break-cluster', 'two'].map(
+const CI = ['members', 'upgrade', 'released', 'lab', 'failures', 'break-cluster', 'two'].map(
   (name) => `test/lab/${name}.test.ts`,
 );
 

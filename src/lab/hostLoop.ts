@@ -38,7 +38,8 @@ unplug() {
 }
 
 # Its own subtree in every hierarchy: kubelets that shared one would delete each other's pods' cgroups.
-# All labs together get as much of the processors as ten programs outside: with the share of one, a build beside them starves their clusters.
+# All labs together get as much of the processors as four programs outside. With the share of one, a build beside them starves
+# their clusters; with much more, they starve the landfall that works on them.
 # Among themselves, labs share by the number of their hosts.
 hosts() { find "$1" -mindepth 1 -maxdepth 1 -type d | wc -l; }
 grow() {
@@ -52,7 +53,7 @@ grow() {
         echo "+$controller" 2>/dev/null >"$path/cgroup.subtree_control"
       done
     done
-    echo 1000 2>/dev/null >"/sys/fs/cgroup/$(echo "$CGROUP" | cut -d / -f 1)/cpu.weight"
+    echo 400 2>/dev/null >"/sys/fs/cgroup/$(echo "$CGROUP" | cut -d / -f 1)/cpu.weight"
     lab=/sys/fs/cgroup/$(dirname "$CGROUP")
     echo $((100 * $(hosts "$lab"))) 2>/dev/null >"$lab/cpu.weight"
     return 0
@@ -68,7 +69,7 @@ grow() {
     done
     shares=$mount/$(echo "$CGROUP" | cut -d / -f 1)/cpu.shares
     [ -e "$shares" ] || continue
-    echo 10240 >"$shares"
+    echo 4096 >"$shares"
     lab=$mount/$(dirname "$CGROUP")
     echo $((1024 * $(hosts "$lab"))) >"$lab/cpu.shares"
   done

@@ -1,7 +1,7 @@
 import { breakLab } from '../../src/lab/break.ts';
 import { start, wellOnHost } from '../lab/harness.ts';
 import { after } from '../lab/live.ts';
-import { byHand, HOSTS, PLANES, type Site, SPARE, WORKERS } from './site.ts';
+import { byHand, PLANES, type Site, SPARE } from './site.ts';
 
 /** A fault of a game day. Afterwards the lab repairs everything that it can repair. */
 export interface Trouble {
@@ -12,16 +12,10 @@ export interface Trouble {
 
 const pick = <T>(from: readonly [T, ...T[]], random: () => number): T =>
   from[Math.floor(random() * from.length)] ?? from[0];
-const MEMBERS = [...PLANES, ...WORKERS] as const;
+const anyNode = ({ workers }: Site, random: () => number): string => pick([...PLANES, ...workers], random);
 
 /** Waits while a fault lasts: 5 to 25 seconds. */
 const while_ = (random: () => number): Promise<void> => after(5000 + 20_000 * random());
-
-const SIDES: readonly [readonly string[], ...(readonly string[])[]] = [
-  [PLANES[0], WORKERS[0]],
-  [PLANES[1], WORKERS[1]],
-  [PLANES[2], WORKERS[0]],
-];
 
 /** Starts Landfall and kills it after 2 to 42 seconds. Returns what happened. */
 async function killed(site: Site, random: () => number, ...words: readonly string[]): Promise<string> {
@@ -50,7 +44,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'a host loses power and comes back',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await breakLab(site.lab.name, { is: 'power-loss', host });
       await while_(random);
       await breakLab(site.lab.name, { is: 'start', host });
@@ -72,7 +66,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'a host reboots',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await breakLab(site.lab.name, { is: 'reboot', host });
       return host;
     },
@@ -80,7 +74,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'a network cable is unplugged',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await breakLab(site.lab.name, { is: 'link-down', host });
       await while_(random);
       return host;
@@ -89,8 +83,8 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'two hosts lose their connection to the others',
     async strike(site, random) {
-      const side = pick(SIDES, random);
-      const others = HOSTS.filter((host) => !side.includes(host));
+      const side = [pick(PLANES, random), ...site.workers.slice(-1)];
+      const others = site.lab.hosts.map(({ name }) => name).filter((host) => !side.includes(host));
       for (const a of side) for (const b of others) await breakLab(site.lab.name, { is: 'partition', a, b });
       await while_(random);
       return side.join(' and ');
@@ -99,7 +93,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'kubelet is stopped',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await byHand(site, host, 'systemctl stop kubelet');
       await while_(random);
       return host;
@@ -108,7 +102,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'CRI-O is stopped',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await byHand(site, host, 'systemctl stop crio');
       await while_(random);
       return host;
@@ -135,7 +129,7 @@ export const TROUBLES: readonly [Trouble, ...Trouble[]] = [
   {
     title: 'a disk is full',
     async strike(site, random) {
-      const host = pick(MEMBERS, random);
+      const host = anyNode(site, random);
       await breakLab(site.lab.name, { is: 'disk-full', host });
       await while_(random);
       return host;

@@ -21,12 +21,13 @@ import { eventually } from '../lab/live.ts';
 export const PLANES = ['cp-0', 'cp-1', 'cp-2'] as const;
 export const WORKERS = ['worker-0', 'worker-1'] as const;
 export const SPARE = 'worker-2';
-export const HOSTS = [...PLANES, ...WORKERS, SPARE] as const;
+const HOSTS = [...PLANES, ...WORKERS, SPARE] as const;
 
-/** A real cluster of three control planes and two workers in a lab. */
+/** A real cluster of three control planes and their workers in a lab. */
 export interface Site {
   readonly lab: Lab;
   readonly place: Desk;
+  readonly workers: readonly string[];
   /** The virtual address of the API server. */
   readonly address: string;
   readonly addressOf: (host: string) => string;
@@ -37,6 +38,8 @@ export interface Site {
 /** Other nodes than those of a game day, or another `landfall` that creates the cluster. */
 interface Variant extends Pick<Desk, 'main'> {
   readonly nodes?: readonly string[];
+  /** The hosts of the lab, if there are more than the nodes. */
+  readonly hosts?: readonly string[];
 }
 
 /**
@@ -62,9 +65,11 @@ async function made(
   name: string,
   more: string,
   kubernetes: string,
-  { nodes, ...creator }: Variant,
+  { nodes, hosts = nodes ?? HOSTS, ...creator }: Variant,
 ): Promise<Site> {
-  const lab = await freshLab(name, nodes ?? HOSTS);
+  const lab = await freshLab(name, hosts);
+  const members = nodes ?? [...PLANES, ...WORKERS];
+  const workers = members.filter((host) => host.startsWith('worker'));
   const place = desk();
   const addressOf = (host: string): string => lab.hosts.find((one) => one.name === host)?.address ?? '';
   const address = addressOf('cp-0').replace(/\.\d+$/, '.200');
@@ -73,10 +78,10 @@ async function made(
   put(
     place,
     'cluster.yaml',
-    `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}"\nlab: ${name}\nendpoint: { virtualIP: ${address} }\n${more}nodes:\n${(nodes ?? [...PLANES, ...WORKERS]).map(node).join('')}`,
+    `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}"\nlab: ${name}\nendpoint: { virtualIP: ${address} }\n${more}nodes:\n${members.map(node).join('')}`,
   );
   await well({ ...place, ...creator }, 'apply', '--yes');
-  return { lab, place, address, addressOf, kube: (words) => kubectl(lab, words) };
+  return { lab, place, workers, address, addressOf, kube: (words) => kubectl(lab, words) };
 }
 
 /** Removes the lab with the cluster. */
@@ -94,7 +99,7 @@ async function kubectl(lab: Lab, words: string): Promise<string> {
 }
 
 /** Returns the steps that are not ok in a plan, as `HOST STEP`. */
-export async function open({ place }: Site): Promise<readonly string[]> {
+async function open({ place }: Site): Promise<readonly string[]> {
   const ended = await landfall(place, 'plan', '--json');
   if (ended.status !== 0) return [`plan ended with ${said(ended)}`];
   const kinds: readonly Finding['forecast'][] = ['make', 'unknown', 'wrong'];

@@ -1,12 +1,15 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { THOROUGH } from '../thorough.ts';
+import { halfDoneTests } from './break-cluster/half-done.ts';
 import { BREAKS } from './breaks.ts';
 import { isOfHost, oneBroken } from './one-broken.ts';
-import { preparedLab } from './prepared.ts';
 
-/* Breaks of cluster steps. `npm test` has those that share rounds and that apply repairs. The others need more time. */
+/*
+ * One host: its cluster is created with many interruptions, and then its steps are broken. CI has the breaks that share rounds and that
+ * apply repairs. The others need more time.
+ */
 
-const { order, sound, living } = oneBroken('test-break-cluster', (one) => !isOfHost(one), preparedLab);
+const { order, sound, living, lab, place } = oneBroken('test-break-cluster', (one) => !isOfHost(one));
 
 test('every step of the list can be broken, or has a reason why not', () => {
   expect(Object.keys(BREAKS).filter((id) => !order.includes(id))).toEqual([]);
@@ -14,5 +17,7 @@ test('every step of the list can be broken, or has a reason why not', () => {
 });
 
 test('every break of a cluster step can be repaired', () => sound());
+
+describe('a new cluster', () => halfDoneTests(() => ({ lab: lab(), place: place() })));
 
 living('together', ...(THOROUGH ? (['alone', 'left'] as const) : []));

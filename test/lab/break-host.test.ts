@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { writeLock } from '../../src/config/lock/text.ts';
 import { BREAKS } from './breaks.ts';
+import { nothingLeft, well } from './harness.ts';
 import { isOfHost, oneBroken } from './one-broken.ts';
 
 /* Breaks of host steps. Cluster steps are broken in break-cluster.test.ts. */
@@ -32,6 +33,11 @@ describe('before the cluster exists', () => {
         expect(await forecasts()).toEqual(before);
       });
   }
+});
+
+test('apply creates the cluster', async () => {
+  await well(place(), 'apply', '--yes', '--no-proof');
+  await nothingLeft(place());
 });
 
 living('together', 'alone', 'left');

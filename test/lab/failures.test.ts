@@ -543,6 +543,8 @@ describe('during apply', () => {
   });
 
   test('the registry does not have an image', async () => {
+    // Automatic updates take long to install, and no test below needs them.
+    put(place, 'cluster.yaml', clusterYaml(lab, 'host: { unattended: nothing }\n'));
     await during(
       () => fault({ is: 'depot-missing', pattern: 'registry.k8s.io/coredns' }),
       () => fault({ is: 'heal' }),
@@ -556,7 +558,7 @@ describe('during apply', () => {
   });
 
   test('apply creates the cluster after all these failures', async () => {
-    await well(place, 'apply', '--yes');
+    await well(place, 'apply', '--yes', '--no-proof');
     expect((await well(place, 'plan', '--exit-code')).status).toBe(0);
   });
 });

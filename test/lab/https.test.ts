@@ -7,6 +7,7 @@ import { cleared, nothingLeft, well, wellOnHost } from './harness.ts';
 import { addressIn, awaitPage, domainOf, getPage, runAt, serve } from './https/outside.ts';
 import {
   errorOf,
+  expectHttps,
   type HttpsCluster,
   httpsCluster,
   httpsTests,
@@ -98,7 +99,14 @@ describe('each fault has its own message', () => {
   });
 });
 
-describe('after all these faults', () => httpsTests(() => cluster));
+describe('after all these faults', () => {
+  test('apply installs MetalLB, cert-manager and Traefik (from a stand-in for its chart), and gets a page with a certificate from pebble', async () => {
+    setPlatform(cluster.place, withAcme(cluster));
+    await expectHttps(cluster, (await well(cluster.place, 'apply', '--yes')).stdout);
+  });
+
+  httpsTests(() => cluster);
+});
 
 test('Chromium opens the page once it trusts the CA, and not before', async () => {
   const home = join(cluster.place.dir, 'browser');

@@ -2,14 +2,15 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { historyFolder } from '../../src/run/history.ts';
-import { clearSite, makeSite, type Site } from '../gameday/site.ts';
+import { clearSite, makeSite, PLANES, type Site, SPARE } from '../gameday/site.ts';
 import { gameDayTests } from './members/gameday.ts';
 import { nodesTests } from './members/nodes.ts';
 import { turnsTests } from './members/turns.ts';
 
-/* One cluster of three control planes and two workers. Creating it takes minutes, so these tests share it. They run in this order. */
+/* One cluster of three control planes and a worker. Creating it takes minutes, so these tests share it. They run in this order. */
 
 const NAME = 'test-members';
+const NODES = [...PLANES, 'worker-0'];
 
 let site: Site | undefined;
 const made = (): Site => {
@@ -18,7 +19,10 @@ const made = (): Site => {
 };
 
 beforeAll(async () => {
-  site = await makeSite(NAME, 'host: { reboot: when-needed } # by the sea\n');
+  site = await makeSite(NAME, 'host: { reboot: when-needed, unattended: nothing } # by the sea\n', '1.36', {
+    nodes: NODES,
+    hosts: [...NODES, SPARE],
+  });
   await site.kube('create configmap kept --from-literal=word=kept');
 });
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { cleared, landfall, nothingLeft, onHost, put, well } from './harness.ts';
 import { type HttpsCluster, httpsCluster, setPlatform } from './https/thread.ts';
 import { type Receivers, startReceivers } from './monitoring/receivers.ts';
-import { logs, monitoringTests, TOKEN, writeLine } from './monitoring/thread.ts';
+import { installationTest, logs, monitoringTests, TOKEN, writeLine } from './monitoring/thread.ts';
 import { awaitText } from './storage/site.ts';
 
 /* Metrics, alerts and logs on 1 + 1 hosts. The tests run in this order. In CI, upgrade.test.ts runs the first group. */
@@ -25,11 +25,12 @@ afterAll(() => {
 });
 afterAll(() => cleared(NAME, cluster.place));
 
-describe('a new installation', () =>
-  monitoringTests(
-    () => cluster,
-    () => receivers,
-  ));
+describe('a new installation', () => {
+  const [made, listening] = [() => cluster, () => receivers];
+  installationTest(made, listening);
+  test('plan is empty', () => nothingLeft(cluster.place));
+  monitoringTests(made, listening);
+});
 
 describe('changes', () => {
   const storage = { engine: 'local' };

@@ -6,7 +6,7 @@ import { PHASES } from '../../src/steps/phases.ts';
 import { DEEPER } from '../thorough.ts';
 import { breaking, type Way } from './breaking.ts';
 import { BREAKS } from './breaks.ts';
-import { cleared, clusterYaml, type Desk, desk, freshLab, nothingLeft, put, well } from './harness.ts';
+import { cleared, clusterYaml, type Desk, desk, freshLab, put } from './harness.ts';
 
 /** The host of {@link oneBroken}. */
 export const HOST = 'cp-0';
@@ -31,18 +31,13 @@ export const isOfHost = ({ phase }: ListedStep): boolean =>
  * Breaks every step of a part of the list by hand, on a running one-node cluster. plan finds exactly what was broken, apply repairs it or
  * says what to do, and then plan is empty. Breaks that do not affect each other share a round: one plan, one apply.
  * @param name the name of the lab.
- * @param up creates the lab.
  */
-export function oneBroken(
-  name: string,
-  part: (one: ListedStep) => boolean,
-  up: (name: string) => Promise<Lab> = freshLab,
-) {
+export function oneBroken(name: string, part: (one: ListedStep) => boolean) {
   let lab: Lab;
   let place: Desk;
 
   beforeAll(async () => {
-    lab = await up(name);
+    lab = await freshLab(name);
     place = desk();
     put(
       place,
@@ -65,11 +60,6 @@ export function oneBroken(
   /** Defines the tests for a running cluster: all breaks of these ways, and a reboot at the end. */
   function living(...ways: readonly Way[]): void {
     describe('a running cluster', () => {
-      test('is created', async () => {
-        await well(place, 'apply', '--yes', '--no-proof');
-        await nothingLeft(place);
-      });
-
       bench.mending(...ways);
 
       test.runIf(DEEPER)('needs no change after a reboot', async () => {
@@ -79,5 +69,5 @@ export function oneBroken(
     });
   }
 
-  return { ...bench, living, place: () => place };
+  return { ...bench, living, lab: () => lab, place: () => place };
 }

@@ -7,7 +7,7 @@ const RELEASED = 'd0e37ca';
 /** A shallow clone does not contain the released version. */
 export const isHere = spawnSync('git', ['cat-file', '-e', `${RELEASED}^{commit}`]).status === 0;
 
-/** Builds the released version from the history of this repository, with today's packages. */
+/** Builds the released version from the history of this repository, with today's packages. It needs `semver` too. */
 export function released(): string {
   const folder = mkdtempSync(join(tmpdir(), 'landfall-released-'));
   const archive = execFileSync('git', ['archive', RELEASED], { maxBuffer: 2 ** 28 });

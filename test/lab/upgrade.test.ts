@@ -4,7 +4,7 @@ import { cleared, landfall, nothingLeft, put, said, well } from './harness.ts';
 import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
 import { type Receivers, startReceivers } from './monitoring/receivers.ts';
-import { monitoringTests } from './monitoring/thread.ts';
+import { installationTest, monitoringTests } from './monitoring/thread.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { BLOCKERS, CONTROL_PLANE_BLOCKERS, plant, plantInControlPlane } from './upgrade-blockers.ts';
 import { filesOf, nodeVersions } from './upgrading.ts';
@@ -96,14 +96,12 @@ test('a cluster does not go back to an older version, nor to one without support
   expect([ended.status, ended.stderr]).toEqual([5, expect.stringContaining('cannot go back')]);
 });
 
-describe('https', () => httpsTests(() => cluster));
-
-describe('monitoring', () => {
+describe('https, monitoring and logging', () => {
   let receivers: Receivers;
+  const [made, listening] = [() => cluster, () => receivers];
   beforeAll(() => void (receivers = startReceivers(cluster)));
   afterAll(() => receivers.stop());
-  monitoringTests(
-    () => cluster,
-    () => receivers,
-  );
+  installationTest(made, listening);
+  httpsTests(made);
+  monitoringTests(made, listening);
 });

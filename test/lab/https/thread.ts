@@ -14,7 +14,7 @@ export interface HttpsCluster extends WebCluster {
 /** Creates a cluster of 1 + 1 hosts with the host firewall, which trusts the CAs of its ACME servers. */
 export async function httpsCluster(name: string): Promise<HttpsCluster> {
   let acme!: AcmeServers;
-  const more = 'firewall: { mode: enforce }\ntrust: [lab.crt, root.crt]\n';
+  const more = 'host: { unattended: nothing }\nfirewall: { mode: enforce }\ntrust: [lab.crt, root.crt]\n';
   const cluster = await webCluster(name, 1, '1.36', more, async (made) => (acme = await startAcme(made)));
   return { ...cluster, acme };
 }
@@ -50,23 +50,20 @@ export async function errorOf(place: Desk, ...args: readonly string[]): Promise<
   return ended.stderr.replaceAll(/\s+/g, ' ');
 }
 
-/** From cluster.yaml to a page with a certificate, and its renewal. */
+/** Checks the result of the apply that has installed https. @param printed the output of that apply. */
+export async function expectHttps({ lab, place, kube }: HttpsCluster, printed: string): Promise<void> {
+  expect(printed).toContain(`Open https://landfall.${domainOf(addressIn(lab, 240))}`);
+  expect(filesOf(place)[1]).toMatch(/metallb:\n.*\n +version: "0\.16\.2"\n +sha256: "\w{64}"/);
+  const nodes = await kube(
+    `-n traefik get pods -l app.kubernetes.io/name=traefik -o 'jsonpath={.items[*].spec.nodeName}'`,
+  );
+  expect(nodes.split(' ').toSorted()).toEqual(['cp-0', 'worker-0']);
+}
+
+/** Pages with certificates, and their renewal, on a cluster with https. */
 export function httpsTests(made: () => HttpsCluster): void {
   const address = (): string => addressIn(made().lab, 240);
   const nameOf = (word: string): string => `${word}.${domainOf(address())}`;
-
-  test('apply installs MetalLB, cert-manager and Traefik (from a stand-in for its chart), and gets a page with a certificate from pebble', async () => {
-    const { place, kube } = made();
-    setPlatform(place, withAcme(made()));
-    const { stdout } = await well(place, 'apply', '--yes');
-    console.info(stdout.slice(-2500));
-    expect(stdout).toContain(`Open https://${nameOf('landfall')}`);
-    expect(filesOf(place)[1]).toMatch(/metallb:\n.*\n +version: "0\.16\.2"\n +sha256: "\w{64}"/);
-    const nodes = await kube(
-      `-n traefik get pods -l app.kubernetes.io/name=traefik -o 'jsonpath={.items[*].spec.nodeName}'`,
-    );
-    expect(nodes.split(' ').toSorted()).toEqual(['cp-0', 'worker-0']);
-  });
 
   test('expose, a plain HTTPRoute and a plain Ingress each get a certificate; http leads to https', async () => {
     const { lab, place, kube } = made();

@@ -5,101 +5,25 @@ import { THOROUGH } from '../../thorough.ts';
 import { breakLab } from '../../../src/lab/break.ts';
 import { PLANES, SPARE, type Site } from '../../gameday/site.ts';
 import { ETCDCTL } from '../etcd.ts';
-import { landfall, nothingLeft, onHost, openSteps, said, well, wellOnHost } from '../harness.ts';
+import { landfall, nothingLeft, onHost, openSteps, put, said, well, wellOnHost } from '../harness.ts';
 import { LEFT } from '../snapshot.ts';
 
 const MEMBERS = `${ETCDCTL} member list | awk -F ', ' '{ print $3, $2, $6, $4 }' | sort`;
 
 /**
- * Nodes that leave and join. A worker leaves and comes back. The first control plane is lost and replaced. At the end, one control plane and
- * one worker remain.
+ * Nodes that leave and join. The first control plane is lost and replaced, and the other two leave. The tests of the worker follow on that
+ * small cluster, where they take a third of the time.
  */
 export function nodesTests(site: () => Site): void {
   const lab = () => site().lab;
   const place = () => site().place;
   const addressOf = (host: string): string => site().addressOf(host);
-  const kube = (words: string, host = 'cp-1'): Promise<string> =>
+  const kube = (words: string, host = 'cp-0'): Promise<string> =>
     wellOnHost(lab(), host, `kubectl --kubeconfig /etc/kubernetes/admin.conf ${words}`);
   const file = (): string => readFileSync(join(place().dir, 'cluster.yaml'), 'utf8');
   /** Fails unless the host is like one that never had a cluster. */
   const expectClean = async (host: string): Promise<void> =>
     expect(await wellOnHost(lab(), host, LEFT)).toBe(await wellOnHost(lab(), SPARE, LEFT));
-
-  describe('a worker', () => {
-    test('node remove does not drain it while data would be lost or pods cannot move, unless --despite allows it', async () => {
-      await wellOnHost(
-        lab(),
-        'cp-1',
-        `kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f - <<'END'
-apiVersion: apps/v1
-kind: Deployment
-metadata: { name: web }
-spec:
-  replicas: 1
-  selector: { matchLabels: { app: web } }
-  template:
-    metadata: { labels: { app: web } }
-    spec:
-      terminationGracePeriodSeconds: 1
-      nodeSelector: { kubernetes.io/hostname: worker-0 }
-      containers: [{ name: web, image: "docker.io/library/nginx:1.28.0", volumeMounts: [{ name: cache, mountPath: /cache }] }]
-      volumes: [{ name: cache, emptyDir: {} }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: web }
-spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }
-END
-kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --timeout=120s`,
-      );
-      await kube('cordon worker-1');
-      const ended = await landfall(place(), 'node', 'remove', 'worker-0', '--yes', 'worker-0');
-      await kube('uncordon worker-1');
-      expect(ended.status, said(ended)).toBe(5);
-      for (const words of [
-        'leave/budget',
-        'leave/emptydir',
-        'leave/nowhere',
-        'Deployment default/web',
-        '(default/web)',
-      ])
-        expect(ended.stderr).toContain(words);
-      expect(await kube('get node worker-0 -o "jsonpath={.spec.unschedulable}"')).toBe('');
-      const unsure = await landfall(place(), 'node', 'remove', 'worker-0');
-      expect(unsure.status, said(unsure)).toBe(2);
-    });
-
-    test('node remove drains it, cleans its host, and deletes it from the cluster and from cluster.yaml', async () => {
-      const was = file();
-      const flags = ['budget', 'emptydir', 'nowhere'].flatMap((kind) => ['--despite', kind]);
-      const ended = await landfall(place(), 'node', 'remove', 'worker-0', '--yes', 'worker-0', ...flags);
-      expect(ended.status, said(ended)).toBe(0);
-      expect(await kube('get nodes -o name')).toBe('node/cp-0\nnode/cp-1\nnode/cp-2\nnode/worker-1\n');
-      await expectClean('worker-0');
-      expect(file()).toBe(
-        was
-          .split('\n')
-          .filter((line) => !line.includes('worker-0'))
-          .join('\n'),
-      );
-      await nothingLeft(place());
-    });
-
-    test('node add brings it back', async () => {
-      const ended = await landfall(
-        place(),
-        'node',
-        'add',
-        'worker-0',
-        '--address',
-        addressOf('worker-0'),
-        '--yes',
-      );
-      expect(ended.status, said(ended)).toBe(0);
-      await kube('wait --for=condition=Ready node/worker-0 --timeout=10s');
-      await nothingLeft(place());
-    });
-  });
 
   describe('control planes', () => {
     test('node remove refuses to leave an even number of them, and says why', async () => {
@@ -142,9 +66,9 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
         PLANES.map((host) => `${host} started false https://${addressOf(host)}:2380\n`).join(''),
       );
       expect(await kube('get nodes --no-headers | awk "{ print \\$1, \\$2 }"')).toBe(
-        'cp-0 Ready\ncp-1 Ready\ncp-2 Ready\nworker-0 Ready\nworker-1 Ready\n',
+        'cp-0 Ready\ncp-1 Ready\ncp-2 Ready\nworker-0 Ready\n',
       );
-      expect(await kube('get configmap kept -o "jsonpath={.data.word}"', 'cp-0')).toBe('kept');
+      expect(await kube('get configmap kept -o "jsonpath={.data.word}"')).toBe('kept');
       const settings = await kube('-n kube-system get configmap kubeadm-config -o "jsonpath={.data}"');
       expect(settings).toContain(`controlPlaneEndpoint: api.${lab().name}.internal:6443`);
       expect(settings).not.toContain('apiEndpoints');
@@ -177,13 +101,90 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
       expect(await wellOnHost(lab(), 'cp-0', MEMBERS)).toBe(
         `cp-0 started false https://${addressOf('cp-0')}:2380\n`,
       );
-      expect(await kube('get nodes -o name', 'cp-0')).toBe('node/cp-0\nnode/worker-0\nnode/worker-1\n');
+      expect(await kube('get nodes -o name')).toBe('node/cp-0\nnode/worker-0\n');
       expect(file()).not.toMatch(/cp-1|cp-2/);
       for (const host of ['cp-1', 'cp-2']) await expectClean(host);
-      expect(await kube('get configmap kept -o "jsonpath={.data.word}"', 'cp-0')).toBe('kept');
+      expect(await kube('get configmap kept -o "jsonpath={.data.word}"')).toBe('kept');
       // Only keepalived still names the old control planes.
       expect(await openSteps(place())).toContain('cp-0 endpoint/settings');
+      put(place(), 'cluster.yaml', file().replace('name: cp-0,', 'name: cp-0, workloads: true,'));
       await well(place(), 'apply', '--yes', '--no-proof');
+      await nothingLeft(place());
+    });
+  });
+
+  describe('a worker', () => {
+    test('node remove does not drain it while data would be lost or pods cannot move, unless --despite allows it', async () => {
+      await wellOnHost(
+        lab(),
+        'cp-0',
+        `kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f - <<'END'
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  replicas: 1
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec:
+      terminationGracePeriodSeconds: 1
+      nodeSelector: { kubernetes.io/hostname: worker-0 }
+      containers: [{ name: web, image: "docker.io/library/nginx:1.28.0", volumeMounts: [{ name: cache, mountPath: /cache }] }]
+      volumes: [{ name: cache, emptyDir: {} }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: web }
+spec: { minAvailable: 1, selector: { matchLabels: { app: web } } }
+END
+kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --timeout=120s`,
+      );
+      await kube('cordon cp-0');
+      const ended = await landfall(place(), 'node', 'remove', 'worker-0', '--yes', 'worker-0');
+      await kube('uncordon cp-0');
+      expect(ended.status, said(ended)).toBe(5);
+      for (const words of [
+        'leave/budget',
+        'leave/emptydir',
+        'leave/nowhere',
+        'Deployment default/web',
+        '(default/web)',
+      ])
+        expect(ended.stderr).toContain(words);
+      expect(await kube('get node worker-0 -o "jsonpath={.spec.unschedulable}"')).toBe('');
+      const unsure = await landfall(place(), 'node', 'remove', 'worker-0');
+      expect(unsure.status, said(unsure)).toBe(2);
+    });
+
+    test('node remove drains it, cleans its host, and deletes it from the cluster and from cluster.yaml', async () => {
+      const was = file();
+      const flags = ['budget', 'emptydir', 'nowhere'].flatMap((kind) => ['--despite', kind]);
+      const ended = await landfall(place(), 'node', 'remove', 'worker-0', '--yes', 'worker-0', ...flags);
+      expect(ended.status, said(ended)).toBe(0);
+      expect(await kube('get nodes -o name')).toBe('node/cp-0\n');
+      await expectClean('worker-0');
+      expect(file()).toBe(
+        was
+          .split('\n')
+          .filter((line) => !line.includes('worker-0'))
+          .join('\n'),
+      );
+      await nothingLeft(place());
+    });
+
+    test('node add brings it back', async () => {
+      const ended = await landfall(
+        place(),
+        'node',
+        'add',
+        'worker-0',
+        '--address',
+        addressOf('worker-0'),
+        '--yes',
+      );
+      expect(ended.status, said(ended)).toBe(0);
+      await kube('wait --for=condition=Ready node/worker-0 --timeout=10s');
       await nothingLeft(place());
     });
   });
@@ -202,7 +203,7 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
         expect(told.stdout).toMatch(/Left out: 1 host[^]*worker-0/);
       }
       // Wait until the cluster has noticed that kubelet is silent. This must not block apply.
-      await kube('wait --for=condition=Ready=Unknown node/worker-0 --timeout=90s', 'cp-0');
+      await kube('wait --for=condition=Ready=Unknown node/worker-0 --timeout=90s');
       const later = await landfall(place(), 'apply', '--yes', '--no-proof');
       expect(later.status, said(later)).toBe(4);
       expect(later.stdout).toContain('matches cluster.yaml');
@@ -211,7 +212,7 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
     test('node remove deletes it without its host', async () => {
       const ended = await landfall(place(), 'node', 'remove', 'worker-0', '--yes', 'worker-0');
       expect(ended.status, said(ended)).toBe(0);
-      expect(await kube('get nodes -o name', 'cp-0')).toBe('node/cp-0\nnode/worker-1\n');
+      expect(await kube('get nodes -o name')).toBe('node/cp-0\n');
       expect(file()).not.toContain('worker-0');
     });
   });

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { fillDisk, freeDisk } from '../../../src/lab/disk.ts';
-import { nothingLeft, put, start, well, wellOnHost } from '../harness.ts';
+import { put, start, well, wellOnHost } from '../harness.ts';
 import { addressIn, domainOf, getPage, runAt } from '../https/outside.ts';
-import { errorOf, type HttpsCluster, setPlatform, withAcme } from '../https/thread.ts';
+import { errorOf, expectHttps, type HttpsCluster, setPlatform, withAcme } from '../https/thread.ts';
 import { awaitText } from '../storage/site.ts';
 import type { WebCluster } from '../upgrading.ts';
 import type { Receivers } from './receivers.ts';
@@ -72,9 +72,9 @@ function logTests(made: () => WebCluster): void {
   });
 }
 
-/** From cluster.yaml to alerts and logs, on a control plane and a worker. At the end, the kubelet of the worker is stopped. */
-export function monitoringTests(made: () => HttpsCluster, receivers: () => Receivers): void {
-  test('apply installs Prometheus (from a stand-in for its chart) and VictoriaLogs: all targets are up, and no secret is shown', async () => {
+/** Installs https, monitoring and logging with one apply, on a control plane and a worker. */
+export function installationTest(made: () => HttpsCluster, receivers: () => Receivers): void {
+  test('apply installs https, monitoring (from stand-ins for the charts of Traefik and Prometheus) and logging: all targets are up, and no secret is shown', async () => {
     const { place, lab } = made();
     const { url } = receivers();
     put(place, 'slack', `${url(`slack/${TOKEN}`)}\r\n`);
@@ -82,7 +82,7 @@ export function monitoringTests(made: () => HttpsCluster, receivers: () => Recei
     setPlatform(place, { ...withAcme(made()), monitoring: { alerts }, logging: { keep: '14d' } });
     const { stdout, stderr } = await well(place, 'apply', '--yes', '--verbose');
     expect(stdout).toMatch(/metrics of all nodes[^]*all targets up[^]*lines of all nodes/);
-    await nothingLeft(place);
+    await expectHttps(made(), stdout);
     const shown = stdout + stderr + (await well(place, 'runs', 'show', '--json')).stdout;
     for (const secret of [TOKEN, btoa(url(`slack/${TOKEN}`)).slice(0, 48)])
       expect(shown).not.toContain(secret);
@@ -94,7 +94,10 @@ export function monitoringTests(made: () => HttpsCluster, receivers: () => Recei
     const exporter = `${lab.hosts[1]?.address}:9100/metrics`;
     await expect(runAt(lab, 'operator', 'curl', '-sm', '3', '--noproxy', '*', exporter)).rejects.toThrow();
   });
+}
 
+/** Alerts and logs. At the end, the kubelet of the worker is stopped. */
+export function monitoringTests(made: () => HttpsCluster, receivers: () => Receivers): void {
   test('alerts test reaches the webhook and a stand-in for Slack, and the dead-man switch gets its heartbeat', async () => {
     const { stdout } = await well(made().place, 'alerts', 'test');
     expect(stdout).toMatch(/^Delivered to webhook after \d+ s.\nDelivered to slack/);

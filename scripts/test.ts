@@ -139,10 +139,10 @@ function noLab(): string | undefined {
 }
 
 /**
- * How many lab test files run at the same time, each with its own lab. A cluster often waits, so several fit on two processors. With more
- * files, controllers lose their leases and restart again and again, which takes longer than running fewer files.
+ * How many lab test files run at the same time, each with its own lab. A cluster needs processor time even while nobody works on it.
+ * So more files at once make each cluster live longer, and the whole run slower.
  */
-const LABS_AT_ONCE = 3;
+const LABS_AT_ONCE = 2;
 
 /** What the depot needs for the lab tests of this run: upgrades need several versions. */
 function depotContents(): readonly string[] {
@@ -204,7 +204,7 @@ const STAGES: readonly Stage[] = [
     run: () =>
       labFiles === undefined
         ? vitest(['lab', ...(inCi ? ['ci'] : [])], LABS_AT_ONCE, false)
-        : vitest(['lab', 'ci', 'far'], LABS_AT_ONCE - 1, true, labFiles),
+        : vitest(['lab', 'ci', 'far'], LABS_AT_ONCE, true, labFiles),
   },
 ];
 

@@ -1,7 +1,7 @@
 import { random } from '../lab/live.ts';
 import { TROUBLES, type Trouble } from './faults.ts';
 import { lost, type Tally, writers } from './load.ts';
-import { mended, PLANES, type Site, voters } from './site.ts';
+import { mended, open, PLANES, type Site, voters } from './site.ts';
 
 /** The result of a game day. */
 export interface Day {
@@ -61,5 +61,6 @@ export async function gameDay(
       .flatMap(({ forgotten }) => forgotten)
       .map((name) => `${name} was acknowledged, but the next read did not find it`),
   );
+  amiss.push(...(await open(site)).map((step) => `the plan is not empty at the end: ${step}`));
   return { troubles, tallies, amiss };
 }

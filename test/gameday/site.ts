@@ -8,7 +8,6 @@ import {
   type Ended,
   freshLab,
   landfall,
-  nothingLeft,
   onHost,
   put,
   said,
@@ -99,7 +98,7 @@ async function kubectl(lab: Lab, words: string): Promise<string> {
 }
 
 /** Returns the steps that are not ok in a plan, as `HOST STEP`. */
-async function open({ place }: Site): Promise<readonly string[]> {
+export async function open({ place }: Site): Promise<readonly string[]> {
   const ended = await landfall(place, 'plan', '--json');
   if (ended.status !== 0) return [`plan ended with ${said(ended)}`];
   const kinds: readonly Finding['forecast'][] = ['make', 'unknown', 'wrong'];
@@ -108,14 +107,8 @@ async function open({ place }: Site): Promise<readonly string[]> {
   );
 }
 
-const isNothingLeft = ({ place }: Site): Promise<boolean> =>
-  nothingLeft(place).then(
-    () => true,
-    () => false,
-  );
-
 /**
- * Ends all faults, then runs `landfall apply` until the plan is empty. Returns the number of applies. @throws after three of
+ * Ends all faults, then runs `landfall apply` until it ends well, which means an empty plan. Returns the number of applies. @throws after three of
  * them.
  */
 export async function mended(site: Site): Promise<number> {
@@ -123,7 +116,7 @@ export async function mended(site: Site): Promise<number> {
   let ended: Ended | undefined;
   for (let tries = 1; tries <= 3; tries++) {
     ended = await landfall(site.place, 'apply', '--yes', '--no-proof');
-    if (ended.status === 0 && (await isNothingLeft(site))) return tries;
+    if (ended.status === 0) return tries;
   }
   throw new Error(`three applies after a fault do not end it\n${ended && said(ended)}\n${await open(site)}`);
 }

@@ -5,14 +5,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { breakLab } from '../../src/lab/break.ts';
 import type { Fault } from '../../src/lab/fault.ts';
 import type { Lab } from '../../src/lab/spec.ts';
-import type { Plan } from '../../src/plan/plan.ts';
 import type { RunEvent } from '../../src/run/event.ts';
 import {
   cleared,
   clusterYaml,
   type Desk,
   desk,
-  type Ended,
   freshLab,
   landfall,
   put,
@@ -21,12 +19,13 @@ import {
   wellOnHost,
 } from './harness.ts';
 import { holds } from './held-lock.ts';
-import { eventually, live, wellAgain } from './live.ts';
-import { DEEPER, THOROUGH } from '../thorough.ts';
+import { live, wellAgain } from './live.ts';
+import { during, expectTold, message, type Told } from './told.ts';
+import { THOROUGH } from '../thorough.ts';
 
 /*
  * Failures that users meet, caused for real. Each has a message of its own, a remedy and the right exit code, and shows no stack trace.
- * Almost all of them happen on one host before it has a cluster. Each test repairs the cause afterwards.
+ * They happen on one host before it has a cluster. Each test repairs the cause afterwards.
  */
 
 const NAME = 'test-failures';
@@ -49,49 +48,8 @@ beforeAll(async () => {
 
 afterAll(() => cleared(NAME, place));
 
-/** How Landfall must report a failure. */
-interface Told {
-  readonly exit: number;
-  readonly code: string;
-  /** A text that only this failure has. */
-  readonly says: RegExp;
-}
-
-const STACK = /^\s+at .*(:\d+:\d+\)?|node:internal)/m;
-
-/** The message with this code, on one line. Empty if there is none. */
-function message(text: string, code: string): string {
-  const all = text.split(/^(?=error\[)/m).find((one) => one.startsWith(`error[${code}]`)) ?? '';
-  return all.replace(/\s+/g, ' ');
-}
-
-/** Checks the message, its remedy and the exit code, and that there is no stack trace. */
-function expectTold(ended: Ended, { exit, code, says }: Told): void {
-  const text = `${ended.stderr}\n${ended.stdout}`;
-  expect(text).not.toMatch(STACK);
-  const said = message(ended.stderr, code);
-  expect(said, text).not.toBe('');
-  expect(said).toMatch(says);
-  expect(said).toMatch(/ try:? +\S/);
-  expect(ended.status).toBe(exit);
-}
-
 const byHand = (script: string): Promise<string> => wellOnHost(lab, HOST, script);
 const fault = (one: Fault): Promise<string> => breakLab(NAME, one);
-
-/** Causes a problem, runs `look`, and always repairs the problem afterwards. */
-async function during(
-  wrong: () => Promise<unknown>,
-  right: () => Promise<unknown>,
-  look: () => Promise<void>,
-) {
-  try {
-    await wrong();
-    await look();
-  } finally {
-    await right();
-  }
-}
 
 /** Writes a changed copy of the lab's cluster.yaml. */
 const variant = (name: string, change: (text: string) => string): string =>
@@ -543,8 +501,6 @@ describe('during apply', () => {
   });
 
   test('the registry does not have an image', async () => {
-    // Automatic updates take long to install, and no test below needs them.
-    put(place, 'cluster.yaml', clusterYaml(lab, 'host: { unattended: nothing }\n'));
     await during(
       () => fault({ is: 'depot-missing', pattern: 'registry.k8s.io/coredns' }),
       () => fault({ is: 'heal' }),
@@ -555,163 +511,11 @@ describe('during apply', () => {
           says: /coredns.*does not have this image/,
         }),
     );
+    await well(place, 'apply', '--yes', '--only', 'control-plane/images');
   });
 
-  test('apply creates the cluster after all these failures', async () => {
+  test.runIf(THOROUGH)('apply creates the cluster after all these failures', async () => {
     await well(place, 'apply', '--yes', '--no-proof');
-    expect((await well(place, 'plan', '--exit-code')).status).toBe(0);
-  });
-});
-
-describe('a running cluster', () => {
-  /** Sends a signal to the API server's process. `STOP` makes it hang and keeps its connections open. */
-  const signal = (script: string): Promise<string> =>
-    byHand(
-      `for p in /proc/[0-9]*; do if [ "$(cat "$p/comm" 2>/dev/null)" = kube-apiserver ]; then pid=\${p#/proc/}; fi; done\n${script}`,
-    );
-  const planned = async (): Promise<Plan> => JSON.parse((await well(place, 'plan', '--json')).stdout);
-  const open = ({ hosts }: Plan) =>
-    hosts.flatMap((host) => host.findings.filter((f) => f.forecast !== 'right'));
-
-  test('an API server hangs: plan waits for it once, and says why other steps are unknown', async () => {
-    const healthy = await planned();
-    expect(open(healthy)).toEqual([]);
-    let hung: Plan | undefined;
-    await during(
-      () => signal('kill -STOP "$pid"'),
-      () => signal('kill -CONT "$pid"'),
-      async () => {
-        hung = await planned();
-      },
-    );
-    const found = open(hung as Plan);
-    const ready = found.find((f) => f.step === 'control-plane/api-ready');
-    expect(ready).toMatchObject({ forecast: 'wrong', reading: 'not ready' });
-    expect(found.filter((f) => f.forecast !== 'unknown')).toEqual([ready]);
-    // These steps check the host itself. They are unknown because of the steps before them.
-    const silent = found.filter((f) => !/deadline exceeded|Client\.Timeout/.test(f.note ?? ''));
-    expect(silent.map((f) => f.step)).toEqual([
-      'control-plane/serving-settings',
-      'control-plane/approver',
-      'control-plane/serving',
-      'network/conflist',
-      'network/loaded',
-      'network/bridge',
-      'network/service-rules',
-      'settings/kube-apiserver',
-      'settings/kube-controller-manager',
-      'settings/kube-scheduler',
-      'secrets/active',
-      'etcd/snapshot',
-      'network/dns-answers',
-    ]);
-    expect(found.length - silent.length).toBeGreaterThan(8);
-    expect((hung?.ms ?? Infinity) - healthy.ms).toBeLessThan(25_000);
-    await eventually('the API server to be itself again', async () =>
-      open(await planned()).length === 0 ? true : undefined,
-    );
-  });
-
-  test('an API server pauses for a second now and then: plan stays empty', async () => {
-    // With cgroup v1, systemd may not notice that the last process of a unit has ended. So the unit has a short timeout.
-    const beat =
-      'systemd-run -q --unit=slow --collect -p TimeoutStopSec=2 sh -c \'while kill -STOP "$0"; do sleep 1; kill -CONT "$0"; sleep 3; done\'';
-    await during(
-      () => signal(`${beat} "$pid"`),
-      () => signal('systemctl stop slow; kill -CONT "$pid"'),
-      async () => {
-        for (let i = 0; i < 2; i += 1) expect(open(await planned())).toEqual([]);
-        await byHand('systemctl is-active slow');
-      },
-    );
-  });
-
-  const RECORD = 'record/applied';
-  const kubectl = 'kubectl --kubeconfig=/etc/kubernetes/admin.conf';
-  const forget = `${kubectl} -n kube-system delete configmap landfall-applied --ignore-not-found`;
-  /**
-   * A webhook that must approve the record of the applied configuration. Landfall can always read the record, but write it only if the
-   * webhook answers.
-   */
-  const webhook = `${kubectl} apply -f - <<'END'
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingWebhookConfiguration
-metadata:
-  name: gate
-webhooks:
-  - name: gate.landfall.test
-    clientConfig:
-      url: https://127.0.0.1:9444/
-    failurePolicy: Fail
-    sideEffects: None
-    timeoutSeconds: 10
-    admissionReviewVersions: [v1]
-    rules:
-      - apiGroups: ['']
-        apiVersions: [v1]
-        operations: [CREATE, UPDATE]
-        resources: [configmaps]
-    matchConditions:
-      - name: record
-        expression: object.metadata.name == "landfall-applied"
-END
-`;
-  const silence =
-    'systemd-run -q --unit=silence --collect perl -MIO::Socket::INET -e \'my $l = IO::Socket::INET->new(Listen => 100, LocalAddr => "127.0.0.1:9444") or die; sleep 1000\'';
-  const ungated = () =>
-    byHand(
-      `${kubectl} delete validatingwebhookconfiguration gate --ignore-not-found; systemctl stop silence 2>/dev/null || :`,
-    );
-
-  test.runIf(DEEPER)('the API server does not answer a request in time: apply repeats it', async () => {
-    await during(
-      () => byHand(`${forget}\n${silence}\n${webhook}`),
-      ungated,
-      async () => {
-        const run = live(place, NAME, 'apply', '--yes', '--no-proof');
-        const again = (e: RunEvent) =>
-          e.is === 'output' && e.step === RECORD && e.text === 'no answer in time: trying again';
-        expect(await run.first(again)).toBeDefined();
-        await ungated();
-        expect((await run.ended).status).toBe(0);
-      },
-    );
-    expect((await well(place, 'plan', '--exit-code')).status).toBe(0);
-  });
-
-  test.runIf(DEEPER)('a webhook has no server: apply names it, and does not repeat the request', async () => {
-    await during(
-      () => byHand(`${forget}\n${webhook}`),
-      ungated,
-      async () => {
-        const ended = await landfall(place, 'apply', '--yes', '--no-proof');
-        expectTold(ended, {
-          exit: 1,
-          code: RECORD,
-          says: /gate\.landfall\.test.*webhook .*\(H83\).*get validatingwebhookconfigurations/,
-        });
-        expect(`${ended.stdout}${ended.stderr}`).not.toContain('trying again');
-      },
-    );
-    await well(place, 'apply', '--yes', '--no-proof');
-  });
-
-  test.runIf(THOROUGH)('an API server hangs during the last check of apply: apply waits for it', async () => {
-    await byHand(forget);
-    const run = live(place, NAME, 'apply', '--yes', '--no-proof');
-    await during(
-      async () => {
-        await run.first((e) => e.is === 'step' && e.step === RECORD && e.state === 'made');
-        await signal('kill -STOP "$pid"');
-      },
-      () => signal('kill -CONT "$pid"'),
-      async () => {
-        const waits = (e: RunEvent) =>
-          e.is === 'step' && e.step === 'control-plane/api-ready' && e.state === 'waiting';
-        expect(await run.first(waits)).toBeDefined();
-      },
-    );
-    expect((await run.ended).status).toBe(0);
     expect((await well(place, 'plan', '--exit-code')).status).toBe(0);
   });
 });

@@ -11,6 +11,7 @@ import { labUp } from '../../src/lab/up.ts';
 import type { Finding, Plan } from '../../src/plan/plan.ts';
 import type { RunEvent } from '../../src/run/event.ts';
 import { historyFolder } from '../../src/run/history.ts';
+import { THOROUGH } from '../thorough.ts';
 
 const MAIN = resolve('dist/bin/main.js');
 
@@ -148,6 +149,11 @@ export async function nothingLeft(desk: Desk): Promise<void> {
     if (plan.status !== 3 || isMade || Date.now() > until)
       throw new Error(`something is left: ${said(plan)}`);
   }
+}
+
+/** {@link nothingLeft} after a whole apply that has ended well. apply has just checked the same, so only thorough runs repeat it. */
+export async function stillNothingLeft(desk: Desk): Promise<void> {
+  if (THOROUGH) await nothingLeft(desk);
 }
 
 /** Creates a lab with this name and these hosts. Removes an earlier one first. */

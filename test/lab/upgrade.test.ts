@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { THOROUGH } from '../thorough.ts';
-import { cleared, landfall, nothingLeft, put, said, well } from './harness.ts';
+import { cleared, landfall, put, said, stillNothingLeft, well } from './harness.ts';
 import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
 import { type Receivers, startReceivers } from './monitoring/receivers.ts';
@@ -70,7 +70,7 @@ test('upgrade --to changes the version in cluster.yaml, and upgrades one node af
   expect(good).toBeGreaterThan(100);
   expect(await nodeVersions(cluster)).toEqual(['v1.37.3', 'v1.37.3']);
   expect(filesOf(place)[0]).toContain('kubernetes: "1.37" # by the sea');
-  await nothingLeft(place);
+  await stillNothingLeft(place);
   await expectNewDefaults(lab, 'cp-0', ['worker-0']);
 });
 

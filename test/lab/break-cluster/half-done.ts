@@ -117,9 +117,9 @@ async function killAt(line: string, way: Way): Promise<{ printed: string; ended:
 }
 
 /** Creates the cluster of a new host, with an interruption at each stage. */
-export function halfDoneTests(made: () => { readonly lab: Lab; readonly place: Desk }): void {
+export function halfDoneTests(madeLab: () => Lab, madePlace: () => Desk): void {
   beforeAll(() => {
-    ({ lab, place } = made());
+    [lab, place] = [madeLab(), madePlace()];
   });
 
   describe('a power cut soon after the first changes', () => {

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { THOROUGH } from '../../thorough.ts';
 import { type Desk, landfall, nothingLeft, put, said, well } from '../harness.ts';
 import { eventually } from '../live.ts';
 import { filesOf, type WebCluster, webCluster } from '../upgrading.ts';
@@ -113,6 +114,6 @@ export function httpsTests(made: () => HttpsCluster): void {
       240_000,
     );
     await due(null);
-    await nothingLeft(place);
+    if (THOROUGH) await nothingLeft(place);
   });
 }

@@ -5,7 +5,17 @@ import { THOROUGH } from '../../thorough.ts';
 import { breakLab } from '../../../src/lab/break.ts';
 import { PLANES, SPARE, type Site } from '../../gameday/site.ts';
 import { ETCDCTL } from '../etcd.ts';
-import { landfall, nothingLeft, onHost, openSteps, put, said, well, wellOnHost } from '../harness.ts';
+import {
+  landfall,
+  nothingLeft,
+  onHost,
+  openSteps,
+  put,
+  said,
+  stillNothingLeft,
+  well,
+  wellOnHost,
+} from '../harness.ts';
 import { LEFT } from '../snapshot.ts';
 
 const MEMBERS = `${ETCDCTL} member list | awk -F ', ' '{ print $3, $2, $6, $4 }' | sort`;
@@ -72,7 +82,7 @@ export function nodesTests(site: () => Site): void {
       const settings = await kube('-n kube-system get configmap kubeadm-config -o "jsonpath={.data}"');
       expect(settings).toContain(`controlPlaneEndpoint: api.${lab().name}.internal:6443`);
       expect(settings).not.toContain('apiEndpoints');
-      await nothingLeft(place());
+      await stillNothingLeft(place());
     });
 
     test.runIf(THOROUGH)(
@@ -109,7 +119,7 @@ export function nodesTests(site: () => Site): void {
       expect(await openSteps(place())).toContain('cp-0 endpoint/settings');
       put(place(), 'cluster.yaml', file().replace('name: cp-0,', 'name: cp-0, workloads: true,'));
       await well(place(), 'apply', '--yes', '--no-proof');
-      await nothingLeft(place());
+      await stillNothingLeft(place());
     });
   });
 
@@ -185,7 +195,7 @@ kubectl --kubeconfig /etc/kubernetes/admin.conf rollout status deployment web --
       );
       expect(ended.status, said(ended)).toBe(0);
       await kube('wait --for=condition=Ready node/worker-0 --timeout=10s');
-      await nothingLeft(place());
+      await stillNothingLeft(place());
     });
   });
 

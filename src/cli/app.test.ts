@@ -102,6 +102,14 @@ describe('usage errors', () => {
 });
 
 describe('flags before the command', () => {
+  test.each(['-C . --help', '--json -h', '--no-color --help lab', '-q help', '-C . --help plan'])(
+    'do not get in the way of the help: %s',
+    async (words) => {
+      const { out, err } = await landfall(words.split(' '));
+      expect([out(), err()]).toEqual([expect.stringContaining('landfall '), '']);
+    },
+  );
+
   test('are moved behind it', () => {
     expect(normalizeArguments(['-C', 'infra', 'plan', '--full'])).toEqual(['plan', '--full', '-C', 'infra']);
     expect(normalizeArguments(['--no-color', '--file=x', 'plan'])).toEqual([

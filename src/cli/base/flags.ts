@@ -89,7 +89,7 @@ export const GLOBAL_ALIASES = { C: 'directory', f: 'file', v: 'verbose', q: 'qui
 
 const LEADING_VALUES = new Set(['-C', '--directory', '-f', '--file', '--color']);
 const HELP = new Set(['-h', '--help']);
-const LEADING = new Set([...HELP, '--json', '-v', '--verbose', '-q', '--quiet', '--no-input', '--no-color']);
+const LEADING = new Set(['--json', '-v', '--verbose', '-q', '--quiet', '--no-input', '--no-color']);
 
 /** Separates the flags before the command from the rest. */
 function splitLeadingFlags(inputs: readonly string[]): {
@@ -102,6 +102,8 @@ function splitLeadingFlags(inputs: readonly string[]): {
     const first = rest[0];
     if (first === undefined) break;
     if (LEADING_VALUES.has(first)) leading.push(...rest.splice(0, 2));
+    // Without a command, Stricli takes a flag before --help for one.
+    else if (HELP.has(first)) leading.unshift(...rest.splice(0, 1));
     else if (LEADING.has(first) || /^--(directory|file|color)=/.test(first))
       leading.push(...rest.splice(0, 1));
     else break;

@@ -6,7 +6,7 @@ const SEED = 7;
 
 /** A short game day: two faults hit the cluster while clients write to it. `npm run gameday` runs long ones. */
 export function gameDayTests(site: () => Site): void {
-  test('no acknowledged write is lost, and one apply after each fault leads to an empty plan', async () => {
+  test('no acknowledged write is lost, and apply after each fault leads to an empty plan', async () => {
     const day = await gameDay(site(), { seed: SEED, milliseconds: 10 * 60_000, faults: 2 }, console.info);
     for (const { by, tried, acknowledged, longest } of day.tallies)
       console.info(

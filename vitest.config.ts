@@ -92,6 +92,8 @@ class LongestFirst extends BaseSequencer {
 
 export default defineConfig({
   test: {
+    // Each stage of `npm test` would compile all sources again.
+    experimental: { fsModuleCache: true },
     sequence: { sequencer: LongestFirst },
     // What was expected and what came is told whole, also where only the message is kept.
     chaiConfig: { truncateThreshold: 2000 },

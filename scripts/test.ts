@@ -183,8 +183,7 @@ const STAGES: readonly Stage[] = [
   {
     name: 'unit',
     what: 'unit, property and golden tests',
-    // Some unit tests only wait, so one more file runs than there are processors.
-    run: () => vitest(['unit'], availableParallelism() + 1, inCi),
+    run: () => vitest(['unit'], availableParallelism(), inCi),
   },
   {
     name: 'transport',

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { parse } from 'yaml';
 import { describe, expect, it } from 'vitest';
+import { THOROUGH } from '../../test/thorough.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Problem, Problems } from '../model/problem.ts';
 import { readCluster } from './load.ts';
@@ -335,7 +336,7 @@ describe('a thousand broken files', () => {
   it('the original file is valid', () => expect(isProblems(read(GOOD))).toBe(false));
 
   it.each([
-    { seed: 20261123, numRuns: 1250, broken: 1000 },
+    ...(THOROUGH ? [{ seed: 20261123, numRuns: 1250, broken: 1000 }] : []),
     { seed: Math.floor(Math.random() * 2 ** 31), numRuns: 300, broken: 200 },
   ])(
     'have problems with a place and a reason, or are harmless (seed $seed)',

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ETCD_DEFAULTS } from '../config/schema/etcd-defaults.ts';
 import { CERTIFICATE_DEFAULTS } from '../config/schema/certificate-defaults.ts';
 import { HOST_DEFAULTS } from '../config/schema/host-defaults.ts';
@@ -18,12 +18,16 @@ import type { Phase } from '../steps/base/phase.ts';
 import type { Step, StepId } from '../steps/base/step.ts';
 import { apply, type Applied } from './apply.ts';
 import type { RunEvent } from './event.ts';
+import * as patience from './patience.ts';
 import { planReset, reset } from './reset.ts';
 import { type Site, survey } from './survey.ts';
 import type { RunOptions } from './options.ts';
 
-// The pauses between repeated checks take no time in these tests.
-vi.mock(import('./patience.ts'), async (real) => ({ ...(await real()), pause: () => Promise.resolve() }));
+// The pauses between repeated checks take no time in these tests. vi.mock has no effect if another test file has loaded the module.
+beforeAll(() => {
+  const pause = vi.spyOn(patience, 'pause').mockResolvedValue();
+  return () => pause.mockRestore();
+});
 
 let dir = '';
 beforeEach(() => {

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
+import { THOROUGH } from '../thorough.ts';
 
 /** The shellcheck warnings that are disabled, and why. */
 const EXCLUDED = {
@@ -22,13 +23,13 @@ const EXCLUDED = {
   SC3013: 'the same is true of -nt',
 };
 
-/** Whether this machine has shellcheck. Without it, only dash checks the scripts. */
-const isHere = spawnSync('shellcheck', ['--version']).status === 0;
+/** shellcheck needs a minute for all steps, so only thorough runs use it. Without it, only dash checks the scripts. */
+const isUsed = THOROUGH && spawnSync('shellcheck', ['--version']).status === 0;
 
 /** Expects a script to be POSIX and without shellcheck warnings. */
 export function expectCleanShell(input: string): void {
   expect(spawnSync('dash', ['-n'], { input, encoding: 'utf8' })).toMatchObject({ status: 0, stderr: '' });
-  if (!isHere) return;
+  if (!isUsed) return;
   const args = ['-s', 'sh', '-f', 'gcc', '-e', Object.keys(EXCLUDED).join(','), '-'];
   expect(spawnSync('shellcheck', args, { input, encoding: 'utf8' }).stdout).toBe('');
 }

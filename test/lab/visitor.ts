@@ -66,7 +66,7 @@ spec:
       containers:
         - name: web
           image: docker.io/library/nginx:1.28.0
-          readinessProbe: { httpGet: { path: /, port: 80 }, periodSeconds: 1 }
+          readinessProbe: { httpGet: { path: /, port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
           # The Service stops sending requests before the web server stops.
           lifecycle: { preStop: { exec: { command: [sleep, "10"] } } }
 ---

@@ -76,10 +76,13 @@ export function pulledImages(
     // kubeadm config images pull pulls one image after another. Like kubeadm, this tries each image up to three times.
     make: sh`
         pull() {
+          why=
           for attempt in 1 2 3; do
             if said=$(crictl pull "$1" 2>&1); then echo "$1"; return; fi
+            # The runtime can refuse crictl while another pull renames a file. That must not hide the answer of the registry.
+            case $said in *'validate service connection'*) why=\${why:-$said} ;; *) why=$said ;; esac
           done
-          echo "$1: $said"
+          echo "$1: $why"
           return 1
         }
         pids=

@@ -102,7 +102,7 @@ function splitLeadingFlags(inputs: readonly string[]): {
     const first = rest[0];
     if (first === undefined) break;
     if (LEADING_VALUES.has(first)) leading.push(...rest.splice(0, 2));
-    // Without a command, Stricli takes a flag before --help for one.
+    // --help goes first. Otherwise Stricli reads the first flag as the name of a command.
     else if (HELP.has(first)) leading.unshift(...rest.splice(0, 1));
     else if (LEADING.has(first) || /^--(directory|file|color)=/.test(first))
       leading.push(...rest.splice(0, 1));

@@ -150,7 +150,7 @@ export const NOTES = {
   modules: `${ORIGINALS}/modules`,
   /** The names of the packages that were installed, or removed but not purged. */
   packages: `${ORIGINALS}/packages`,
-  /** Which of the folders that a cluster uses existed. */
+  /** The folders of a cluster that existed before Landfall. */
   folders: `${ORIGINALS}/folders`,
   /**
    * Folders that were symbolic links, each with its target after a space. The package manager removes such a link

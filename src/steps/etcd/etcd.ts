@@ -5,7 +5,7 @@ import { upkeepScript, upkeepService, upkeepTimer } from './maintenance-script.t
 import { handOverAddress } from '../endpoint/hand-over.ts';
 import { allEtcdFlags, hasEncryptionKeys } from '../kubeadm/components.ts';
 import { identityStep } from './identity.ts';
-import { moveDraft, draftPath } from '../kinds/file.ts';
+import { folder, moveDraft, draftPath } from '../kinds/file.ts';
 import { ownFile } from '../kinds/own-file.ts';
 import { apiProbe } from '../base/node.ts';
 import type { Scene } from '../base/phase.ts';
@@ -210,7 +210,7 @@ function snapshot({ cluster }: Scene, up: StepId): Step {
     make: sh`systemctl start ${SERVICE} || { journalctl -u ${SERVICE} -n 5 -o cat --no-pager; exit 1; }`,
     undo: sh`
       rm -rf ${at}
-      rmdir ${at.slice(0, at.lastIndexOf('/'))} 2>/dev/null || :`,
+      rmdir ${folder(at)} 2>/dev/null || :`,
     clues: [
       ...MISSING,
       {

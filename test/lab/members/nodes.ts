@@ -22,7 +22,7 @@ const MEMBERS = `${ETCDCTL} member list | awk -F ', ' '{ print $3, $2, $6, $4 }'
 
 /**
  * Nodes that leave and join. The first control plane is lost and replaced, and the other two leave. The tests of the worker follow on that
- * small cluster, where they take a third of the time.
+ * small cluster, where they are faster.
  */
 export function nodesTests(site: () => Site): void {
   const lab = () => site().lab;

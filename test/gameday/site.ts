@@ -39,6 +39,8 @@ interface Variant extends Pick<Desk, 'main'> {
   readonly nodes?: readonly string[];
   /** The hosts of the lab, if there are more than the nodes. */
   readonly hosts?: readonly string[];
+  /** Flags for the apply that creates the cluster. */
+  readonly flags?: readonly string[];
 }
 
 /**
@@ -64,7 +66,7 @@ async function made(
   name: string,
   more: string,
   kubernetes: string,
-  { nodes, hosts = nodes ?? HOSTS, ...creator }: Variant,
+  { nodes, hosts = nodes ?? HOSTS, flags = [], ...creator }: Variant,
 ): Promise<Site> {
   const lab = await freshLab(name, hosts);
   const members = nodes ?? [...PLANES, ...WORKERS];
@@ -79,7 +81,7 @@ async function made(
     'cluster.yaml',
     `apiVersion: landfall/v1\nkind: Cluster\nname: ${name}\nkubernetes: "${kubernetes}"\nlab: ${name}\nendpoint: { virtualIP: ${address} }\n${more}nodes:\n${members.map(node).join('')}`,
   );
-  await well({ ...place, ...creator }, 'apply', '--yes');
+  await well({ ...place, ...creator }, 'apply', '--yes', ...flags);
   return { lab, place, workers, address, addressOf, kube: (words) => kubectl(lab, words) };
 }
 

@@ -23,7 +23,7 @@ import {
   well,
   wellOnHost,
 } from './harness.ts';
-import { THOROUGH } from '../thorough.ts';
+import { DEEPER, THOROUGH } from '../thorough.ts';
 import { type Origin, originOf, resetTests, takesAway } from './create/reset.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { differences, snapshot, stamps } from './snapshot.ts';
@@ -175,37 +175,40 @@ test('a second apply changes nothing, and neither do commands that only read', a
   expect(differences(stamped, await stamps(lab, HOST))).toEqual([]);
 });
 
-test('apply carries out a saved plan, and refuses it when anything has changed since', async () => {
-  await onHost('sysctl -qw net.ipv4.ip_forward=0');
-  const file = join(place.dir, 'saved.plan');
-  await well(place, 'plan', '--out', 'saved.plan');
-  expect(statSync(file).mode & 0o777).toBe(0o600);
-  expect(forecast(JSON.parse(readFileSync(file, 'utf8')) as Plan, 'make')).toEqual(['kernel/ip-forward']);
+test.runIf(DEEPER)(
+  'apply carries out a saved plan, and refuses it when anything has changed since',
+  async () => {
+    await onHost('sysctl -qw net.ipv4.ip_forward=0');
+    const file = join(place.dir, 'saved.plan');
+    await well(place, 'plan', '--out', 'saved.plan');
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(forecast(JSON.parse(readFileSync(file, 'utf8')) as Plan, 'make')).toEqual(['kernel/ip-forward']);
 
-  await onHost('chmod 0666 /etc/apt/sources.list.d/cri-o.list');
-  const stale = await landfall(place, 'apply', 'saved.plan');
-  expect(stale.status).toBe(5);
-  expect(stale.stderr).toMatch(/error\[plan\/stale\][^]*cp-0: packages\/crio-list/);
-  expect(stale.stderr).not.toContain('kernel/ip-forward');
-  expect(await onHost('sysctl -n net.ipv4.ip_forward')).toBe('0\n');
-  await onHost('chmod 0644 /etc/apt/sources.list.d/cri-o.list');
+    await onHost('chmod 0666 /etc/apt/sources.list.d/cri-o.list');
+    const stale = await landfall(place, 'apply', 'saved.plan');
+    expect(stale.status).toBe(5);
+    expect(stale.stderr).toMatch(/error\[plan\/stale\][^]*cp-0: packages\/crio-list/);
+    expect(stale.stderr).not.toContain('kernel/ip-forward');
+    expect(await onHost('sysctl -n net.ipv4.ip_forward')).toBe('0\n');
+    await onHost('chmod 0644 /etc/apt/sources.list.d/cri-o.list');
 
-  const yaml = clusterYaml(lab);
-  put(place, 'cluster.yaml', `${yaml}# changed\n`);
-  const other = await landfall(place, 'apply', 'saved.plan');
-  expect([other.status, other.stderr]).toEqual([5, expect.stringContaining('cluster.yaml has changed')]);
-  put(place, 'cluster.yaml', yaml);
+    const yaml = clusterYaml(lab);
+    put(place, 'cluster.yaml', `${yaml}# changed\n`);
+    const other = await landfall(place, 'apply', 'saved.plan');
+    expect([other.status, other.stderr]).toEqual([5, expect.stringContaining('cluster.yaml has changed')]);
+    put(place, 'cluster.yaml', yaml);
 
-  const torn = await landfall(place, 'apply', 'cluster.yaml');
-  expect([torn.status, torn.stderr]).toEqual([2, expect.stringContaining('is not a plan')]);
+    const torn = await landfall(place, 'apply', 'cluster.yaml');
+    expect([torn.status, torn.stderr]).toEqual([2, expect.stringContaining('is not a plan')]);
 
-  const ended = await landfall(place, 'apply', 'saved.plan', '--json', '--no-proof');
-  expect([ended.status, ended.stderr]).toEqual([0, '']);
-  expect(made(checkedEvents(ended))).toEqual(['kernel/ip-forward']);
-  expect((await landfall(place, 'apply', 'saved.plan')).status).toBe(5);
-});
+    const ended = await landfall(place, 'apply', 'saved.plan', '--json', '--no-proof');
+    expect([ended.status, ended.stderr]).toEqual([0, '']);
+    expect(made(checkedEvents(ended))).toEqual(['kernel/ip-forward']);
+    expect((await landfall(place, 'apply', 'saved.plan')).status).toBe(5);
+  },
+);
 
-test('--only and --node limit what plan and apply touch', async () => {
+test.runIf(DEEPER)('--only and --node limit what plan and apply touch', async () => {
   await onHost('sysctl -qw net.ipv4.ip_forward=0; chmod 0600 /etc/apt/sources.list.d/cri-o.list');
   const part = await planned('--only', 'kernel');
   expect(new Set(findings(part).map((f) => f.step.split('/')[0]))).toEqual(new Set(['kernel']));
@@ -280,7 +283,7 @@ test('the kubeconfig works from an ordinary shell, and merges into an existing o
   expect(ask(elsewhere, ...nodes)).toBe(HOST);
 });
 
-test('status --prove tests the cluster, and leaves nothing behind', async () => {
+test.runIf(DEEPER)('status --prove tests the cluster, and leaves nothing behind', async () => {
   const before = await snapshot(lab, HOST);
   const shown = await well(place, 'status', '--prove');
   for (const { step } of sampleSteps().filter(({ phase }) => phase.when === 'changed'))

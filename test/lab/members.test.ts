@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { historyFolder } from '../../src/run/history.ts';
 import { clearSite, makeSite, PLANES, type Site, SPARE } from '../gameday/site.ts';
+import { THOROUGH } from '../thorough.ts';
 import { gameDayTests } from './members/gameday.ts';
 import { nodesTests } from './members/nodes.ts';
 import { turnsTests } from './members/turns.ts';
@@ -22,6 +23,8 @@ beforeAll(async () => {
   site = await makeSite(NAME, 'host: { reboot: when-needed, unattended: nothing } # by the sea\n', '1.36', {
     nodes: NODES,
     hosts: [...NODES, SPARE],
+    // `node replace` tests this cluster later.
+    flags: THOROUGH ? [] : ['--no-proof'],
   });
   await site.kube('create configmap kept --from-literal=word=kept');
 });

@@ -4,7 +4,7 @@ import { cleared, landfall, put, said, stillNothingLeft, well } from './harness.
 import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
 import { type Receivers, startReceivers } from './monitoring/receivers.ts';
-import { installationTest, monitoringTests } from './monitoring/thread.ts';
+import { installationTest, monitoringTests, shortenAlerts } from './monitoring/thread.ts';
 import { expectNewDefaults } from './settings/read-back.ts';
 import { BLOCKERS, CONTROL_PLANE_BLOCKERS, plant, plantInControlPlane } from './upgrade-blockers.ts';
 import { filesOf, nodeVersions } from './upgrading.ts';
@@ -62,7 +62,15 @@ test('upgrade --to changes the version in cluster.yaml, and upgrades one node af
     lab,
     lab.hosts.map(({ address }) => `${address}:${WEB.port}`),
   );
-  const ended = await landfall(place, 'upgrade', '--to', '1.37', '--yes');
+  // The apply of the add-ons tests the upgraded cluster.
+  const ended = await landfall(
+    place,
+    'upgrade',
+    '--to',
+    '1.37',
+    '--yes',
+    ...(THOROUGH ? [] : ['--no-proof']),
+  );
   const { good, failed } = await stop();
   console.info(`upgraded in ${Math.round(ended.ms / 1000)} s; ${good} requests answered`);
   expect(ended.status, said(ended)).toBe(0);
@@ -103,5 +111,8 @@ describe('https, monitoring and logging', () => {
   afterAll(() => receivers.stop());
   installationTest(made, listening);
   httpsTests(made);
-  monitoringTests(made, listening);
+  describe('with shorter waits before alerts', () => {
+    beforeAll(() => shortenAlerts(cluster));
+    monitoringTests(made, listening);
+  });
 });

@@ -6,7 +6,7 @@ import type { Lab } from '../../src/lab/spec.ts';
 /** What a visitor has seen. */
 export interface Visits {
   readonly good: number;
-  /** A line for each failed request: its time, the address, and the error of curl. */
+  /** A line for each failed request: its time, the address, and the error or status. */
   readonly failed: readonly string[];
 }
 
@@ -18,23 +18,29 @@ const ROUNDS = 18_000;
  * ends this.
  */
 export function visitor(lab: Lab, addresses: readonly string[]): () => Promise<Visits> {
+  // One process: starting curl for each request would take a tenth of a core from the lab.
   const script = `
-    i=0
-    while [ "$i" -lt ${ROUNDS} ]; do
-      i=$((i + 1))
-      for at in ${addresses.join(' ')}; do
-        said=$(curl -sS -m 3 -o /dev/null -w '%{http_code}' "http://$at/" 2>&1)
-        if [ "$said" = 200 ]; then echo good; else echo "$(date +%T) $at $said" | tr '\\n' ' '; echo; fi
-      done
-      sleep 0.2
-    done`;
+    for (let i = 0; i < ${ROUNDS}; i++) {
+      for (const at of ${JSON.stringify(addresses)}) {
+        const said = await new Promise((answered) =>
+          http
+            .get('http://' + at, { agent: false, signal: AbortSignal.timeout(3000) }, (answer) => answered(answer.resume().statusCode))
+            .on('error', answered),
+        );
+        console.log(said === 200 ? 'good' : [new Date().toISOString(), at, said].join(' '));
+      }
+      await new Promise((rested) => setTimeout(rested, 200));
+    }`;
   const child = spawn(
     'nsenter',
-    [`--net=${namespacePath(namesOf(lab.name).operator)}`, 'bash', '-c', script],
-    {
-      detached: true,
-      stdio: ['ignore', 'pipe', 'ignore'],
-    },
+    [
+      `--net=${namespacePath(namesOf(lab.name).operator)}`,
+      process.execPath,
+      '--input-type=module',
+      '--eval',
+      `import http from 'node:http';${script}`,
+    ],
+    { detached: true, stdio: ['ignore', 'pipe', 'ignore'] },
   );
   let text = '';
   child.stdout.setEncoding('utf8').on('data', (chunk: string) => (text += chunk));
@@ -47,10 +53,20 @@ export function visitor(lab: Lab, addresses: readonly string[]): () => Promise<V
   };
 }
 
-/** A web server with two pods on different nodes, and its port on every node. For `kubectl apply`. */
+/**
+ * A web server with two pods on different nodes, and its port on every node. For `kubectl apply`.
+ *
+ * The processors of a lab are always busy, so a pod without a CPU request waits for seconds. kubeadm gives kube-proxy none, and it would still
+ * send requests to a pod that has stopped. The LimitRange gives a request to the kube-proxy pods that an upgrade creates.
+ */
 export const WEB = {
   port: 30080,
   text: `
+apiVersion: v1
+kind: LimitRange
+metadata: { name: cpu, namespace: kube-system }
+spec: { limits: [{ type: Container, defaultRequest: { cpu: 50m } }] }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: web }
@@ -66,6 +82,7 @@ spec:
       containers:
         - name: web
           image: docker.io/library/nginx:1.28.0
+          resources: { requests: { cpu: 20m } }
           readinessProbe: { httpGet: { path: /, port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
           # The Service stops sending requests before the web server stops.
           lifecycle: { preStop: { exec: { command: [sleep, "10"] } } }

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { breakLab } from '../../../src/lab/break.ts';
 import type { Lab } from '../../../src/lab/spec.ts';
 import type { Finding, Plan } from '../../../src/plan/plan.ts';
+import { THOROUGH } from '../../thorough.ts';
 import { type Desk, type Ended, landfall, said, start, well, wellOnHost } from '../harness.ts';
 import { eventually } from '../live.ts';
 import { differences, snapshot } from '../snapshot.ts';
@@ -54,22 +55,33 @@ type Way = 'kubeadm' | 'everything' | 'power';
 /** A phase of kubeadm, the line of its output at which it is killed, and how. */
 type Death = readonly [phase: string, line: string, way: Way];
 
+/** Deaths that leave a host in much the same state as their neighbours. CI leaves them out. */
+const similar = (...deaths: readonly Death[]): readonly Death[] => (THOROUGH ? deaths : []);
+
 const FIRST: readonly Death[] = [
   ['preflight', '[preflight] Running pre-flight checks', 'kubeadm'],
   ['certs', '[certs] Generating "apiserver" certificate', 'everything'],
-  ['certs', '[certs] Generating "etcd/ca" certificate', 'kubeadm'],
+  ...similar(['certs', '[certs] Generating "etcd/ca" certificate', 'kubeadm']),
   ['certs', '[certs] Generating "sa" key', 'power'],
   ['kubeconfig', '[kubeconfig] Writing "super-admin.conf"', 'kubeadm'],
 ];
 const TORN: Death = ['etcd', '[etcd] Creating static Pod manifest', 'everything'];
 const LATER: readonly Death[] = [
-  ['control-plane', '[control-plane] Creating static Pod manifest for "kube-controller-manager"', 'kubeadm'],
-  ['kubelet-start', '[kubelet-start] Writing kubelet configuration', 'everything'],
+  ...similar(
+    [
+      'control-plane',
+      '[control-plane] Creating static Pod manifest for "kube-controller-manager"',
+      'kubeadm',
+    ],
+    ['kubelet-start', '[kubelet-start] Writing kubelet configuration', 'everything'],
+  ),
   ['wait-control-plane', '[control-plane-check] Checking kube-', 'kubeadm'],
-  ['upload-config', '[upload-config] Storing the configuration', 'everything'],
-  ['mark-control-plane', '[mark-control-plane] Marking the node', 'kubeadm'],
-  ['bootstrap-token', '[bootstrap-token] Configuring', 'everything'],
-  ['kubelet-finalize', '[kubelet-finalize] Updating', 'kubeadm'],
+  ...similar(
+    ['upload-config', '[upload-config] Storing the configuration', 'everything'],
+    ['mark-control-plane', '[mark-control-plane] Marking the node', 'kubeadm'],
+    ['bootstrap-token', '[bootstrap-token] Configuring', 'everything'],
+    ['kubelet-finalize', '[kubelet-finalize] Updating', 'kubeadm'],
+  ),
   ['addon', '[addons] Applied essential addon: CoreDNS', 'everything'],
 ];
 
@@ -242,7 +254,7 @@ ${GUARD}END
 
     test.each(LATER)('killed in its phase %s at %s (%s)', dies);
 
-    test('killed in all its phases: apply completes the cluster with the CAs that were created first', async () => {
+    test('killed again and again: apply completes the cluster with the CAs that were created first', async () => {
       await onIt('mv /usr/bin/kubeadm.guarded /usr/bin/kubeadm');
       await well(place, 'apply', '--yes', '--no-proof');
       expect((await open()).size).toBe(0);

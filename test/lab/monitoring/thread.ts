@@ -96,6 +96,18 @@ export function installationTest(made: () => HttpsCluster, receivers: () => Rece
   });
 }
 
+/** Lets two alerts fire after half a minute. As installed, they wait for minutes. Prometheus needs a minute to load this. */
+export async function shortenAlerts({ kube }: WebCluster): Promise<void> {
+  const rule = '-n monitoring prometheusrule landfall';
+  const names = (await kube(`get ${rule} -o 'jsonpath={.spec.groups[0].rules[*].alert}'`)).split(' ');
+  const patch = ['NodeDown', 'DiskFull'].map((name) => ({
+    op: 'replace',
+    path: `/spec/groups/0/rules/${names.indexOf(name)}/for`,
+    value: '30s',
+  }));
+  await kube(`patch ${rule} --type json -p '${JSON.stringify(patch)}'`);
+}
+
 /** Alerts and logs. At the end, the kubelet of the worker is stopped. */
 export function monitoringTests(made: () => HttpsCluster, receivers: () => Receivers): void {
   test('alerts test reaches the webhook and a stand-in for Slack, and the dead-man switch gets its heartbeat', async () => {

@@ -86,8 +86,8 @@ describe('a survey with last known facts', () => {
     stage: 'nodes',
     on: (cluster) => cluster.nodes,
     when: 'always',
-    steps: ({ facts: { kernel } }) => [
-      { id: 'a/a', title: 'A', why: `kernel is ${kernel}`, read: sh`uname -r`, want: kernel },
+    steps: ({ facts: { kernel }, lock }) => [
+      { id: 'a/a', title: lock.kubernetes, why: `kernel is ${kernel}`, read: sh`uname -r`, want: kernel },
     ],
   };
   const site = (host: Host): Site => ({
@@ -109,6 +109,12 @@ describe('a survey with last known facts', () => {
   it('runs the checks together with the facts, and uses the results if the guess was right', async () => {
     expect(await asksOf(hostWith('6.1.0'))).toEqual(['facts', '6.1.0']);
     expect(await asksOf(hostWith('6.1.0', { inTurn: false }))).toEqual(['6.1.0', 'facts']);
+  });
+  it('also guesses right when the lock is completed from the facts, like that of an older Landfall', async () => {
+    await asksOf(hostWith('6.1.0'));
+    const { host, asked } = hostWith('6.1.0');
+    await survey({ ...site(host), lock: { ...LOCK, kubernetes: 'incomplete' } });
+    expect(asked).toEqual(['6.1.0', 'facts']);
   });
   it('drops the results if the facts have changed', async () => {
     await asksOf(hostWith('6.1.0'));

@@ -173,11 +173,13 @@ export function hostOf(site: Site, name: string): Host {
   return host;
 }
 
+/** The exact versions for cluster.yaml. What landfall.lock lacks comes from the facts. */
+const versionsFor = (site: Site, facts: HostFacts['facts']): Lock =>
+  withCephSize(site.resolve(site.cluster, facts, site.lock), site.cluster, facts);
+
 /** The exact versions for cluster.yaml, with the checksums of its add-ons. @throws Problem or Problems if nothing fits or a download fails. */
 export function resolveLock(site: Site, facts: HostFacts['facts']): Promise<Lock> {
-  const { cluster } = site;
-  const lock = withCephSize(site.resolve(cluster, facts, site.lock), cluster, facts);
-  return withPins({ cluster, lock, facts }, async (node, script) =>
+  return withPins({ cluster: site.cluster, lock: versionsFor(site, facts), facts }, async (node, script) =>
     unwrap([await caught(ask(hostOf(site, node), script, 'the downloads of the add-ons'))]).join(''),
   );
 }
@@ -232,15 +234,10 @@ interface Guess {
  * to exactly the same script.
  */
 function guess(site: Site, choice: Choice): ReadonlyMap<string, Guess> {
-  const { lock, memory } = site;
-  const facts = lock === undefined ? undefined : memory?.facts();
-  if (
-    lock === undefined ||
-    facts === undefined ||
-    site.hosts.size > Math.min(GUESSED, readAtOnce(site.cluster))
-  )
-    return new Map();
+  const facts = site.lock === undefined ? undefined : site.memory?.facts();
+  if (facts === undefined || site.hosts.size > Math.min(GUESSED, readAtOnce(site.cluster))) return new Map();
   try {
+    const lock = versionsFor(site, facts);
     if (pinsFor(site.cluster, lock, facts).missing.length > 0) return new Map();
     const { worksOf } = layOutAll(site, { lock, facts }, choice);
     return new Map(

@@ -64,13 +64,13 @@ const CI = ['members', 'upgrade', 'released', 'lab', 'failures', 'break-cluster'
   (name) => `test/lab/${name}.test.ts`,
 );
 
-/** Tests without a lab that take half a minute or more: they repeat their work for every moment at which it can fail, or build a package. */
+/** Tests without a lab that take half a minute or more: they repeat their work many times, wait for timeouts, or build a package. */
 const SLOW = [
   'src/run/lease-script.test.ts',
   'src/steps/access/{firewall,login}.test.ts',
   'test/install.test.ts',
   'test/simulate/**/*.test.ts',
-  'test/transport/habits.test.ts',
+  'test/transport/{habits,latency,loss}.test.ts',
 ];
 
 /** `npm test` leaves them to CI. vitest by itself runs them. */

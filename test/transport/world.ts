@@ -62,7 +62,9 @@ mount -t tmpfs -o mode=1777 tmpfs root/tmp
 mount -t tmpfs -o mode=0755 tmpfs root/run
 mount -t tmpfs -o mode=0700 tmpfs root/root
 mount -t tmpfs -o mode=0755 tmpfs root/home
-mkdir -p root/run/sshd root/etc/test
+mkdir -p root/run/sshd root/etc/test root/var/lib/apt/lists
+# apt would parse the package lists of this machine for seconds, in every check.
+mount -t tmpfs -o mode=0755 tmpfs root/var/lib/apt/lists
 cp "$folder"/host/* root/etc/test/
 rm -f root/etc/nologin root/run/nologin
 while IFS=: read -r name uid shell; do

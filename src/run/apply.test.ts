@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { THOROUGH } from '../../test/thorough.ts';
 import { ETCD_DEFAULTS } from '../config/schema/etcd-defaults.ts';
 import { CERTIFICATE_DEFAULTS } from '../config/schema/certificate-defaults.ts';
 import { HOST_DEFAULTS } from '../config/schema/host-defaults.ts';
@@ -63,6 +62,9 @@ const lock = {
   network: { plugin: 'none', files: {}, images: [] },
 } as unknown as Lock;
 
+/** The facts of this machine. Reading them starts a hundred programs, so it is done once. */
+let facts: string | undefined;
+
 /** A host that runs scripts in this machine's dash. `killAfter` kills an apply script after this many bytes of output. */
 function dash(killAfter?: number): Host {
   let trips = 0;
@@ -74,7 +76,12 @@ function dash(killAfter?: number): Host {
     run: (script, options = {}) =>
       new Promise<Output>((done, fail) => {
         trips += 1;
-        const looks = /^# (The facts of a host|.* · readings$)/m.test(script);
+        const isFacts = /^# The facts of a host/m.test(script);
+        if (isFacts && facts !== undefined) {
+          options.onData?.(facts);
+          return done({ status: 0, stdout: options.onData === undefined ? facts : '', stderr: '' });
+        }
+        const looks = isFacts || /^# .* · readings$/m.test(script);
         const child = spawn('dash', ['-s'], { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
         let stdout = '';
         let stderr = '';
@@ -83,12 +90,15 @@ function dash(killAfter?: number): Host {
           seen += chunk.length;
           if (!looks && killAfter !== undefined && seen > killAfter)
             process.kill(-(child.pid ?? 0), 'SIGKILL');
-          if (options.onData === undefined) stdout += chunk;
-          else options.onData(chunk);
+          stdout += chunk;
+          options.onData?.(chunk);
         });
         child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
         child.on('error', fail);
-        child.on('close', (status) => done({ status: status ?? 137, stdout, stderr }));
+        child.on('close', (status) => {
+          if (isFacts && status === 0) facts = stdout;
+          done({ status: status ?? 137, stdout: options.onData === undefined ? stdout : '', stderr });
+        });
         child.stdin.on('error', () => undefined);
         child.stdin.end(script);
       }),
@@ -503,7 +513,7 @@ describe('apply', () => {
             expect(readFileSync(join(dir, `k-${n}`), 'utf8')).toBe(`want of ${n}\nin two lines\n`);
         },
       ),
-      { numRuns: THOROUGH ? 12 : 3 },
+      { numRuns: 12 },
     );
   });
 

@@ -6,7 +6,8 @@ import { type Sshd, startSshd } from './sshd.ts';
 let sshd: Sshd;
 
 beforeAll(async () => {
-  sshd = await startSshd();
+  // The + restores the default key exchange, which users have.
+  sshd = await startSshd({ config: ['KexAlgorithms +curve25519-sha256'] });
 });
 
 afterAll(() => sshd.stop());

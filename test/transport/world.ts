@@ -134,6 +134,8 @@ export async function furnish(
       ...types.map((type) => `HostKey /etc/test/host_${type}`),
       'AuthorizedKeysFile /etc/test/%u.keys',
       'StrictModes no',
+      // The default exchange takes most of the processor time of a login.
+      'KexAlgorithms curve25519-sha256',
       'PasswordAuthentication no',
       'KbdInteractiveAuthentication no',
       'PermitRootLogin prohibit-password',

@@ -50,7 +50,13 @@ const BY_LENGTH = [
   'host',
 ]
   .map((name) => `/test/lab/${name}.test.ts`)
-  .concat('/src/steps/access/login.test.ts', '/src/steps/list.test.ts', '/test/transport/habits.test.ts');
+  .concat(
+    '/src/steps/access/login.test.ts',
+    '/src/steps/list.test.ts',
+    '/test/install.test.ts',
+    '/test/simulate/simulate.test.ts',
+    '/test/transport/habits.test.ts',
+  );
 
 /** The lab tests of `npm test`. `npm run test:lab` has them all. */
 const THREAD = ['test/lab/create.test.ts'];

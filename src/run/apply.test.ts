@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { cases } from '../../test/thorough.ts';
 import { ETCD_DEFAULTS } from '../config/schema/etcd-defaults.ts';
 import { CERTIFICATE_DEFAULTS } from '../config/schema/certificate-defaults.ts';
 import { HOST_DEFAULTS } from '../config/schema/host-defaults.ts';
@@ -513,7 +514,7 @@ describe('apply', () => {
             expect(readFileSync(join(dir, `k-${n}`), 'utf8')).toBe(`want of ${n}\nin two lines\n`);
         },
       ),
-      { numRuns: 12 },
+      { numRuns: cases(12) },
     );
   });
 

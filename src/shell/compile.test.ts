@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { cases } from '../../test/thorough.ts';
 import { compile, PROBE_TIMEOUT, RECORD, type ScriptStep } from './compile.ts';
 import { parseRecords, type ScriptRecord, streamReader } from './parse.ts';
 import { heredoc, sh } from './sh.ts';
@@ -73,7 +74,7 @@ describe('a compiled script', () => {
         run(make(steps));
         expect(words(run(read(steps)).records).slice(1, -1)).toEqual(steps.map((_, i) => `${i + 1} right`));
       }),
-      { numRuns: 40 },
+      { numRuns: cases(40) },
     );
   });
 
@@ -290,7 +291,7 @@ describe('a compiled script', () => {
         run(script.slice(0, at));
         expect(existsSync(join(dir, 'a'))).toBe(false);
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 

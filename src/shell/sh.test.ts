@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { cases } from '../../test/thorough.ts';
 import { heredoc, lines, quote, sh } from './sh.ts';
 
 function dash(script: string): string {
@@ -16,7 +17,7 @@ describe('sh', () => {
         const out = dash(sh`for w in ${words}; do printf '%s\0' "$w"; done`.text);
         expect(out.split('\0').slice(0, -1)).toEqual(words);
       }),
-      { numRuns: 200 },
+      { numRuns: cases(200) },
     );
   });
 
@@ -27,7 +28,7 @@ describe('sh', () => {
         const out = dash(sh`cat ${heredoc(content)}`.text);
         expect(out).toBe(content === '' || content.endsWith('\n') ? content : `${content}\n`);
       }),
-      { numRuns: 200 },
+      { numRuns: cases(200) },
     );
   });
 

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { cases } from '../../test/thorough.ts';
 import { BREAKS } from '../../test/lab/breaks.ts';
 import { allSteps, HARBOUR, harbourWith, scene } from '../../test/steps/scene.ts';
 import { expectCleanShell } from '../../test/steps/shellcheck.ts';
-import { THOROUGH } from '../../test/thorough.ts';
 import { additionalSteps, stepsForCluster } from '../cli/arguments/steps.ts';
 import { type Cluster, NETWORK_PLUGINS, type Node } from '../model/cluster.ts';
 import { compile, type ScriptMode } from '../shell/compile.ts';
@@ -317,7 +317,7 @@ describe('the shell of the steps', () => {
           }
         },
       ),
-      { numRuns: THOROUGH ? 40 : 10 },
+      { numRuns: cases(40) },
     );
   });
 

@@ -78,7 +78,7 @@ function checkedEvents(ended: Ended): readonly RunEvent[] {
 
 const onHost = (script: string): Promise<string> => wellOnHost(lab, HOST, script);
 
-test('reset changes nothing on a host that never had a cluster', () => takesAway(origin));
+test.runIf(DEEPER)('reset changes nothing on a host that never had a cluster', () => takesAway(origin));
 
 test('apply creates a cluster from nothing, and changes exactly what plan announced', async () => {
   // The history of this cluster begins here.
@@ -151,15 +151,20 @@ test('only root can read the files with secrets on the host', async () => {
   );
 });
 
-test('a second apply changes nothing, and neither do commands that only read', async () => {
+test('a second apply changes nothing', async () => {
   const before = await snapshot(lab, HOST);
   const stamped = await stamps(lab, HOST);
   const again = await well(place, 'apply', '--yes');
   expect(again.stdout).toMatch(/^No changes\. test-create matches cluster\.yaml \(.*\)\.\n$/);
+  expect(differences(before, await snapshot(lab, HOST))).toEqual([]);
+  expect(differences(stamped, await stamps(lab, HOST))).toEqual([]);
+});
+
+test.runIf(DEEPER)('commands that only read change nothing, and their JSON matches its schema', async () => {
+  const before = await snapshot(lab, HOST);
+  const stamped = await stamps(lab, HOST);
   const json = checkedEvents(await well(place, 'apply', '--yes', '--json'));
   expect(json.at(-1)).toMatchObject({ is: 'end', exit: 0, made: 0 });
-  expect(differences(before, await snapshot(lab, HOST))).toEqual([]);
-
   const plan = await well(place, 'plan', '--exit-code');
   expect(plan.stdout.trimEnd().split('\n').length).toBe(1);
   const whole = await planned();

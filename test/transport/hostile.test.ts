@@ -3,6 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { cases } from '../thorough.ts';
 import { Problem } from '../../src/model/problem.ts';
 import { openSsh } from '../../src/ssh/open-ssh.ts';
 import { resolveRoute } from '../../src/ssh/resolve.ts';
@@ -154,7 +155,7 @@ describe('a value that looks like an option or like shell code', () => {
         expect(user).toMatch(/^[\w.@+\\-]+$/);
         expect(user).not.toMatch(/^-|\\$/);
       }),
-      { numRuns: 300 },
+      { numRuns: cases(300) },
     );
     expect(existsSync(join(trap, 'sprung'))).toBe(false);
   });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { cases } from '../../../test/thorough.ts';
 import { kept } from '../../../test/report/golden.ts';
 import { FACTS } from '../../../test/report/sample.ts';
 import { readCluster } from '../../config/load.ts';
@@ -236,7 +237,7 @@ describe('an interview', () => {
         });
         if (outcome !== undefined) expect(clusterOf(outcome).network.pods).toBe('10.200.0.0/16');
       }),
-      { numRuns: 60 },
+      { numRuns: cases(60) },
     );
   });
 });

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { cases } from '../../../test/thorough.ts';
 import { HARBOUR, inRoot, read, runPiece, scene, step } from '../../../test/steps/scene.ts';
 import { nodeLines } from './names.ts';
 import { endpointLine } from './prepare.ts';
@@ -131,7 +132,7 @@ describe('the names of the nodes', () => {
         for (const each of [one(), endpoint()]) expect(runPiece(each, 'undo').status).toBe(0);
         expect(readFileSync(hosts(), 'utf8')).toBe(text);
       }),
-      { numRuns: 15, seed: 15 },
+      { numRuns: cases(15), seed: 15 },
     );
   });
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { cases } from '../../../test/thorough.ts';
 import { parse, stringify } from 'yaml';
 import { HARBOUR, inRoot, read, runPiece, scene, step } from '../../../test/steps/scene.ts';
 
@@ -136,7 +137,7 @@ describe('netplan without IPv6', () => {
           }),
         );
       }),
-      { numRuns: 12 },
+      { numRuns: cases(12) },
     );
   });
 });

@@ -81,7 +81,7 @@ function script(list: readonly Step[], mode: ScriptMode): string {
 /** How many steps shellcheck gets at once. */
 const CHUNK = 12;
 
-/** Returns a filter that lets each step pass only once. The steps of most hosts and clusters differ only in numbers, if at all. */
+/** Returns a filter that lets each step pass only once. Hosts and clusters have most of their steps in common. */
 function unseenSteps(): (list: readonly Step[]) => readonly Step[] {
   const seen = new Set<string>();
   return (list) =>
@@ -95,7 +95,7 @@ function unseenSteps(): (list: readonly Step[]) => readonly Step[] {
         make?.text,
         undo?.text,
         probes?.map((p) => p.run.text),
-      ]).replaceAll(/\d+/g, '0');
+      ]);
       return !seen.has(text) && seen.add(text);
     });
 }

@@ -24,7 +24,9 @@ export function visitor(lab: Lab, addresses: readonly string[]): () => Promise<V
       for (const at of ${JSON.stringify(addresses)}) {
         const said = await new Promise((answered) =>
           http
-            .get('http://' + at, { agent: false, signal: AbortSignal.timeout(3000) }, (answer) => answered(answer.resume().statusCode))
+            .get('http://' + at, { agent: false, signal: AbortSignal.timeout(3000) }, (answer) =>
+              answer.on('end', () => answered(answer.statusCode)).on('error', answered).resume(),
+            )
             .on('error', answered),
         );
         console.log(said === 200 ? 'good' : [new Date().toISOString(), at, said].join(' '));

@@ -36,7 +36,7 @@ async function trips(size: number): Promise<readonly number[]> {
 
 describe('adding a worker', () => {
   it('takes the same few calls to each existing worker, whatever the size of the cluster', async () => {
-    const [three, fifty, many] = [await trips(3), await trips(50), await trips(200)];
+    const [three, fifty, many] = [await trips(3), await trips(50), await trips(500)];
     const counts = new Set([...three, ...fifty, ...many]);
     expect([...counts]).toHaveLength(1);
     expect(Math.max(...counts)).toBeLessThan(21);

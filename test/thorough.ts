@@ -8,3 +8,6 @@ export const DEEPER = THOROUGH || process.env['CI'] === 'true';
 
 /** How many random cases a slow property test gets: all of them in thorough runs, otherwise a quarter. */
 export const cases = (all: number): number => (THOROUGH ? all : Math.ceil(all / 4));
+
+/** Flags for a command whose cluster a later command tests. Thorough runs test it both times. */
+export const TESTED_LATER: readonly string[] = THOROUGH ? [] : ['--no-proof'];

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { historyFolder } from '../../src/run/history.ts';
 import { clearSite, makeSite, PLANES, type Site, SPARE } from '../gameday/site.ts';
-import { THOROUGH } from '../thorough.ts';
+import { TESTED_LATER } from '../thorough.ts';
 import { gameDayTests } from './members/gameday.ts';
 import { nodesTests } from './members/nodes.ts';
 import { turnsTests } from './members/turns.ts';
@@ -24,7 +24,7 @@ beforeAll(async () => {
     nodes: NODES,
     hosts: [...NODES, SPARE],
     // `node replace` tests this cluster later.
-    flags: THOROUGH ? [] : ['--no-proof'],
+    flags: TESTED_LATER,
   });
   await site.kube('create configmap kept --from-literal=word=kept');
 });

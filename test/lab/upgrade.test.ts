@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { THOROUGH } from '../thorough.ts';
+import { TESTED_LATER, THOROUGH } from '../thorough.ts';
 import { cleared, landfall, put, said, stillNothingLeft, well } from './harness.ts';
 import { type HttpsCluster, httpsCluster, httpsTests } from './https/thread.ts';
 import { eventually } from './live.ts';
@@ -63,14 +63,7 @@ test('upgrade --to changes the version in cluster.yaml, and upgrades one node af
     lab.hosts.map(({ address }) => `${address}:${WEB.port}`),
   );
   // The apply of the add-ons tests the upgraded cluster.
-  const ended = await landfall(
-    place,
-    'upgrade',
-    '--to',
-    '1.37',
-    '--yes',
-    ...(THOROUGH ? [] : ['--no-proof']),
-  );
+  const ended = await landfall(place, 'upgrade', '--to', '1.37', '--yes', ...TESTED_LATER);
   const { good, failed } = await stop();
   console.info(`upgraded in ${Math.round(ended.ms / 1000)} s; ${good} requests answered`);
   expect(ended.status, said(ended)).toBe(0);

@@ -55,7 +55,7 @@ type Way = 'kubeadm' | 'everything' | 'power';
 /** A phase of kubeadm, the line of its output at which it is killed, and how. */
 type Death = readonly [phase: string, line: string, way: Way];
 
-/** Deaths that leave a host in much the same state as their neighbours. CI leaves them out. */
+/** CI skips these interruptions. Each leaves the host in a state similar to that of another one. */
 const similar = (...deaths: readonly Death[]): readonly Death[] => (THOROUGH ? deaths : []);
 
 const FIRST: readonly Death[] = [

@@ -28,7 +28,8 @@ cp scripts/start.cjs dist/bin.new/main.js
 chmod 0755 dist/bin.new/main.js
 in_example() { echo "-C scripts/example $1"; }
 node scripts/keep-code.cjs dist/bin.new --help
-node scripts/keep-code.cjs dist/bin.new "$(in_example validate)" "$(in_example runbook)" "$(in_example plan)"
+node scripts/keep-code.cjs dist/bin.new "$(in_example validate)"
+node scripts/keep-code.cjs dist/bin.new "$(in_example runbook)" "$(in_example plan)"
 node dist/bin.new/main.js -C scripts/example --quiet validate
 node dist/bin.new/main.js --version >/dev/null
 rm -rf dist/bin.old

@@ -9,9 +9,10 @@ const { pathToFileURL } = require('node:url');
 const { Script } = require('node:vm');
 
 const filename = join(__dirname, 'landfall.js');
-// Loading the code of all commands takes about 10 milliseconds. So help texts have their own file.
-const isHelp = process.argv.some((word) => /^(-h|--help|--version)$/.test(word));
-const codeFile = `${filename}${isHelp ? '.help' : ''}.code`;
+// Loading the code of all commands takes about 10 milliseconds. So the quickest commands have smaller files of their own.
+const has = (pattern) => process.argv.some((word) => pattern.test(word));
+const part = has(/^(-h|--help|--version)$/) ? '.help' : has(/^validate$/) ? '.validate' : '';
+const codeFile = `${filename}${part}.code`;
 let cachedData;
 try {
   cachedData = readFileSync(codeFile);

@@ -1,6 +1,9 @@
 /** A color escape from `paint`, the only escape that a measured line can contain. */
 const COLOUR = /\u001b\[[0-9;]*m/g;
 
+/** A line of printable ASCII characters, as most lines are. Each takes one column. */
+const PLAIN = /^[ -~]*$/;
+
 /** Characters that a terminal shows two columns wide. */
 const WIDE =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/u;
@@ -22,6 +25,7 @@ function columnsOf(character: string): number {
 
 /** The width of a line in terminal columns, without its color escapes. */
 export function width(line: string): number {
+  if (PLAIN.test(line)) return line.length;
   let sum = 0;
   for (const character of line.replace(COLOUR, '')) sum += columnsOf(character);
   return sum;

@@ -1,6 +1,6 @@
 import { isIPv4, isOddIPv4, specialUse } from '../../model/network.ts';
 import type { Problem } from '../../model/problem.ts';
-import { certificates } from '../schema/certificates.ts';
+import { CERTIFICATE_DEFAULTS } from '../schema/certificate-defaults.ts';
 import { type Draft, listPaths, textAt, valueAt } from './draft.ts';
 import { valueProblem } from '../form/page.ts';
 import type { Path } from '../text/tree.ts';
@@ -16,10 +16,9 @@ export function checkCertificates(draft: Draft): readonly Problem[] {
 }
 
 function checkRenewal(draft: Draft): readonly Problem[] {
-  const defaults = certificates.parse({});
   const days = (key: 'validity' | 'renewBefore'): number => {
     const value = valueAt(draft, [...SECTION, key]);
-    return typeof value === 'number' ? value : defaults[key];
+    return typeof value === 'number' ? value : CERTIFICATE_DEFAULTS[key];
   };
   const [validity, before] = [days('validity'), days('renewBefore')];
   if (before < validity) return [];

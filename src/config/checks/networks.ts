@@ -3,7 +3,7 @@ import { Problem } from '../../model/problem.ts';
 import { type NetworkKey, proposeNetwork } from './free-network.ts';
 import { type Draft, isWritten, nodeAddresses, nodePaths, nodeTitle, textAt } from './draft.ts';
 import { keyProblem, lineOf, valueProblem } from '../form/page.ts';
-import { clusterFile } from '../schema/cluster.ts';
+import { NETWORK_DEFAULTS } from '../schema/network-defaults.ts';
 import type { Path } from '../text/tree.ts';
 
 /** The pod network or the Service network, as written in the file or by default. */
@@ -17,11 +17,10 @@ export interface OwnNetwork {
 
 /** The pod network and the Service network, if their format is valid. */
 export function ownNetworks(draft: Draft): readonly OwnNetwork[] {
-  const defaults = clusterFile.shape.network.parse({});
   return (['pods', 'services'] as const).flatMap((key) => {
     const path: Path = ['network', key];
     const line = lineOf(draft.page, path);
-    const text = line === undefined ? defaults[key] : textAt(draft, path);
+    const text = line === undefined ? NETWORK_DEFAULTS[key] : textAt(draft, path);
     const cidr = text === undefined ? 'no network' : parseCidr(text);
     if (typeof cidr === 'string') return [];
     return [

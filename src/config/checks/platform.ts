@@ -2,7 +2,7 @@ import { overlap, parseRange, specialUse, toAddress } from '../../model/network.
 import { ADDON_NAMES } from '../../model/platform.ts';
 import type { Problem } from '../../model/problem.ts';
 import { valueProblem } from '../form/page.ts';
-import { clusterFile } from '../schema/cluster.ts';
+import { NETWORK_DEFAULTS } from '../schema/network-defaults.ts';
 import { treeAt } from '../text/tree.ts';
 import { type Draft, isWritten, listPaths, nodeAddresses, nodeTitle, textAt } from './draft.ts';
 import { checkStorage } from './storage.ts';
@@ -22,15 +22,14 @@ export function checkPlatform(draft: Draft): readonly Problem[] {
 
 /** The addresses and networks that the rest of cluster.yaml uses. */
 function usedAddresses(draft: Draft): readonly (readonly [what: string, text: string | undefined])[] {
-  const defaults = clusterFile.shape.network.parse(undefined);
   return [
     ...nodeAddresses(draft).map(
       ({ node, address }) => [`the address of ${nodeTitle(draft, node)}`, address] as const,
     ),
     ['endpoint.virtualIP', textAt(draft, ['endpoint', 'virtualIP'])],
     ['endpoint.address', textAt(draft, ['endpoint', 'address'])?.split(':')[0]],
-    ['network.pods', textAt(draft, ['network', 'pods']) ?? defaults.pods],
-    ['network.services', textAt(draft, ['network', 'services']) ?? defaults.services],
+    ['network.pods', textAt(draft, ['network', 'pods']) ?? NETWORK_DEFAULTS.pods],
+    ['network.services', textAt(draft, ['network', 'services']) ?? NETWORK_DEFAULTS.services],
   ];
 }
 

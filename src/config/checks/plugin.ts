@@ -10,7 +10,7 @@ import { formatMinor, parseVersion, SUPPORTED_MINORS } from '../../model/version
 import { type Draft, isWritten, textAt, valueAt } from './draft.ts';
 import { withLine } from './networks.ts';
 import { keyProblem, valueProblem } from '../form/page.ts';
-import { clusterFile } from '../schema/cluster.ts';
+import { NETWORK_DEFAULTS } from '../schema/network-defaults.ts';
 import type { Path } from '../text/tree.ts';
 
 const PLUGIN: Path = ['network', 'plugin'];
@@ -30,7 +30,7 @@ export function checkPlugin(draft: Draft): readonly Problem[] {
 }
 
 function pluginOf(draft: Draft): NetworkPlugin | undefined {
-  const text = isWritten(draft, PLUGIN) ? valueAt(draft, PLUGIN) : clusterFile.shape.network.parse({}).plugin;
+  const text = isWritten(draft, PLUGIN) ? valueAt(draft, PLUGIN) : NETWORK_DEFAULTS.plugin;
   return NETWORK_PLUGINS.find((plugin) => plugin === text);
 }
 

@@ -4,7 +4,7 @@ import { DEFAULT_MINOR, formatMinor } from '../../model/version.ts';
 import { endpointName } from '../schema/defaults.ts';
 import { NAME } from '../schema/format.ts';
 import { scalar } from '../../model/yaml-text.ts';
-import { clusterFile } from '../schema/cluster.ts';
+import { NETWORK_DEFAULTS } from '../schema/network-defaults.ts';
 
 /** The data for a new cluster.yaml. */
 export interface Initial {
@@ -43,7 +43,7 @@ const SCHEMA = './node_modules/landfall/schema/cluster.json';
  */
 export function initialText(initial: Initial): string {
   const { network = {}, ssh = {}, remarks = {} } = initial;
-  const defaults = clusterFile.shape.network.parse({});
+  const defaults = NETWORK_DEFAULTS;
   const line = (written: string | number | undefined, key: string, fallback: string | number) =>
     written === undefined ? `#  ${key}: ${fallback}` : `  ${key}: ${value(written)}`;
   const head = (key: string, written: boolean) => (written ? `${key}:` : `#${key}:`);

@@ -13,12 +13,13 @@ import { upgrade } from './upgrade.ts';
 import { registries } from './registries.ts';
 import { componentSections } from './components.ts';
 import { securitySections } from './security.ts';
+import { section } from './section.ts';
 import { defaultOf } from './setting.ts';
 import { LABEL, node, ssh } from './nodes.ts';
 
 const cidr = { wanted: 'an IPv4 network', format: 'an address and a prefix length: 10.244.0.0/16' };
 
-const endpoint = z.strictObject({
+const endpoint = section(() => ({
   address: z
     .string()
     .regex(ENDPOINT)
@@ -102,7 +103,7 @@ const endpoint = z.strictObject({
       wanted: 'a list of at most 100 names',
       examples: [['kubernetes.example.com', '203.0.113.7']],
     }),
-});
+}));
 
 const network = z.strictObject({
   plugin: z

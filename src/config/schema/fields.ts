@@ -75,6 +75,11 @@ export function bare(schema: z.core.$ZodType): z.core.$ZodType {
   return (here instanceof z.ZodUnion && here.options.find((one) => one instanceof z.ZodObject)) || here;
 }
 
+/** The values of a section whose fields are all left out. For a single use, compiling the schema would only cost time. */
+export function defaultsOf<S extends z.ZodType>(section: S): z.output<S> {
+  return section.parse({}, { jitless: true });
+}
+
 /** A path as text: `nodes[0].address`. The path of the whole document is `the file`. */
 export function pathName(path: Path): string {
   if (path.length === 0) return 'the file';

@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { FIREWALL_MODES } from '../../model/firewall.ts';
 import { SOURCE, SUBNET } from './format.ts';
+import { section } from './section.ts';
 
 const PORT = { wanted: 'a whole number from 1 to 65535' };
 
-const allowance = z.strictObject({
+const allowance = section(() => ({
   port: z
     .int()
     .min(1)
@@ -46,10 +47,10 @@ const allowance = z.strictObject({
       wanted: 'a list of 1 to 100 entries',
       examples: [['nodes']],
     }),
-});
+}));
 
 /** The section `firewall`. */
-export const firewall = z.strictObject({
+export const firewall = section(() => ({
   mode: z
     .enum(FIREWALL_MODES)
     .default('none')
@@ -94,4 +95,4 @@ export const firewall = z.strictObject({
       wanted: 'a list of at most 200 entries',
       examples: [[{ port: 9100, from: ['nodes'] }]],
     }),
-});
+}));

@@ -1,7 +1,8 @@
 import * as z from 'zod';
+import { section } from './section.ts';
 
 /** Settings of sshd on every host. */
-export const hostSsh = z.strictObject({
+export const hostSsh = section(() => ({
   port: z
     .int()
     .min(1)
@@ -34,4 +35,4 @@ export const hostSsh = z.strictObject({
       byDefault: 'as the host has it',
       examples: [false],
     }),
-});
+}));

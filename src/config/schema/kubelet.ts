@@ -1,8 +1,9 @@
 import * as z from 'zod';
 import { defaultOf, upstreamFields, wholeNumber } from './setting.ts';
+import { section } from './section.ts';
 
 /** The section `kubelet`, of the cluster or of a node. */
-export const kubelet = z.strictObject({
+export const kubelet = section(() => ({
   reserved: z
     .enum(['auto', 'none'])
     .optional()
@@ -58,4 +59,4 @@ export const kubelet = z.strictObject({
     byDefault: defaultOf('kubelet', 'config'),
     examples: [{ registryPullQPS: 10 }],
   }),
-});
+}));

@@ -1,10 +1,11 @@
 import * as z from 'zod';
 import { DEFAULT_RETENTION } from '../../model/monitoring.ts';
 import { PATH } from './format.ts';
+import { section } from './section.ts';
 
 const SECRET = 'a section with `file` or `variable`';
 
-const secret = z.strictObject({
+const secret = section(() => ({
   variable: z
     .string()
     .regex(/^[A-Za-z_]\w{0,99}$/)
@@ -27,7 +28,7 @@ const secret = z.strictObject({
       format: 'no quotation marks, $, % or backslashes',
       examples: ['~/.secrets/alerts'],
     }),
-});
+}));
 
 const AS_SECRET = { wanted: SECRET, examples: [{ variable: 'ALERT_SECRET' }] };
 
@@ -45,7 +46,7 @@ const AS_ADDRESS = {
   examples: ['ops@example.com'],
 };
 
-const email = z.strictObject({
+const email = section(() => ({
   to: address.meta({ description: 'The recipient.', ...AS_ADDRESS }),
   from: address.meta({ description: 'The sender.', ...AS_ADDRESS }),
   server: z
@@ -73,16 +74,16 @@ const email = z.strictObject({
     byDefault: 'no login',
     ...AS_SECRET,
   }),
-});
+}));
 
-const telegram = z.strictObject({
+const telegram = section(() => ({
   chat: z
     .int()
     .meta({ description: 'The ID of the chat.', wanted: 'a whole number', examples: [-1001234567890] }),
   token: secret.meta({ description: 'A reference to the token of the bot, which is secret.', ...AS_SECRET }),
-});
+}));
 
-const alerts = z.strictObject({
+const alerts = section(() => ({
   webhook: url.exactOptional().meta({
     description:
       "Gets each alert in Alertmanager's JSON. If the URL has a token, refer to a file or a variable.",
@@ -107,7 +108,7 @@ const alerts = z.strictObject({
     why: 'A cluster that is down cannot send an alert.',
     ...AS_URL,
   }),
-});
+}));
 
 const retention = {
   keep: z
@@ -135,12 +136,12 @@ const retention = {
 };
 
 /** The section `platform.monitoring`. */
-export const monitoring = z.strictObject({
+export const monitoring = section(() => ({
   alerts: alerts
     .exactOptional()
     .meta({ description: 'Where alerts go. Each receiver gets all of them.', byDefault: 'nowhere' }),
   ...retention,
-});
+}));
 
 /** The section `platform.logging`. */
 export const logging = z.strictObject(retention);

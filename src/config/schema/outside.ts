@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { NO_PROXY, PATH, PROXY } from './format.ts';
 import { PATH_WORDS } from './nodes.ts';
+import { section } from './section.ts';
 
 /** The section `trust`: CAs in addition to those of the distribution. */
 export const trust = z
@@ -31,7 +32,7 @@ const url = {
 };
 
 /** The section `proxy`. */
-export const proxy = z.strictObject({
+export const proxy = section(() => ({
   http: z
     .string()
     .regex(PROXY)
@@ -75,4 +76,4 @@ export const proxy = z.strictObject({
       wanted: 'a list of at most 100 entries',
       examples: [['.example.com', '10.0.0.0/8']],
     }),
-});
+}));

@@ -4,6 +4,7 @@ import { CHART_VERSION, DOMAIN, IPV4, NAME, PATH } from './format.ts';
 import { logging, monitoring } from './monitoring.ts';
 import { LABEL } from './nodes.ts';
 import { storage } from './storage.ts';
+import { section } from './section.ts';
 
 const VERSION = { wanted: 'an exact version', format: 'three numbers: 6.9.2', examples: ['6.9.2'] };
 const SERVER = /^https:\/\/[\w.:-]{1,260}(\/[\w./~%+-]{0,300})?$/;
@@ -16,7 +17,7 @@ const DIRECTORY = {
 const values = z.record(z.string(), z.unknown()).exactOptional();
 
 const loadBalancer = z.union([
-  z.strictObject({
+  section(() => ({
     addresses: z
       .array(
         z
@@ -37,11 +38,11 @@ const loadBalancer = z.union([
         wanted: 'a list of 1 to 64 ranges',
         examples: [['10.0.0.240-10.0.0.250']],
       }),
-  }),
+  })),
   z.literal('hostNetwork'),
 ]);
 
-const https = z.strictObject({
+const https = section(() => ({
   domain: z
     .string()
     .regex(DOMAIN)
@@ -106,9 +107,9 @@ const https = z.strictObject({
       wanted: 'a list of at most 64 addresses',
       examples: [['203.0.113.7']],
     }),
-});
+}));
 
-const addon = z.strictObject({
+const addon = section(() => ({
   install: z
     .boolean()
     .exactOptional()
@@ -131,68 +132,67 @@ const addon = z.strictObject({
     byDefault: 'none',
     examples: [{ priorityClassName: 'platform' }],
   }),
-});
+}));
 
-const addons = z.strictObject(
-  Object.fromEntries(
-    ADDON_NAMES.map((name) => [
-      name,
-      addon.exactOptional().meta({ description: `Your changes to ${name}.`, byDefault: 'none' }),
-    ]),
-  ) as Record<AddonName, z.ZodExactOptional<typeof addon>>,
+const addons = section(
+  () =>
+    Object.fromEntries(
+      ADDON_NAMES.map((name) => [
+        name,
+        addon.exactOptional().meta({ description: `Your changes to ${name}.`, byDefault: 'none' }),
+      ]),
+    ) as Record<AddonName, z.ZodExactOptional<typeof addon>>,
 );
 
-const chart = z
-  .strictObject({
-    name: z
-      .string()
-      .regex(NAME)
-      .meta({ description: 'The name of the release.', ...LABEL, examples: ['podinfo'] }),
-    repository: z
-      .string()
-      .regex(/^(https|oci):\/\/[\w.:-]{1,260}(\/[\w./~%+-]{0,300})?$/)
-      .meta({
-        description:
-          'The chart repository or the registry, without the name of the chart. It must need no login.',
-        wanted: 'a URL',
-        format: 'https:// or oci:// and a host, without a password',
-        examples: ['oci://ghcr.io/stefanprodan/charts'],
-      }),
-    chart: z
-      .string()
-      .regex(NAME)
-      .exactOptional()
-      .meta({
-        description: 'The name of the chart in the repository.',
-        byDefault: 'the name of the release',
-        ...LABEL,
-        examples: ['podinfo'],
-      }),
-    version: z
-      .string()
-      .regex(CHART_VERSION)
-      .meta({ description: 'The version of the chart.', ...VERSION }),
-    namespace: z
-      .string()
-      .regex(NAME)
-      .exactOptional()
-      .meta({
-        description: 'The namespace of the release. Landfall creates it if necessary.',
-        byDefault: 'the name of the release',
-        ...LABEL,
-        examples: ['shop'],
-      }),
-    values: values.meta({
+const chart = section(() => ({
+  name: z
+    .string()
+    .regex(NAME)
+    .meta({ description: 'The name of the release.', ...LABEL, examples: ['podinfo'] }),
+  repository: z
+    .string()
+    .regex(/^(https|oci):\/\/[\w.:-]{1,260}(\/[\w./~%+-]{0,300})?$/)
+    .meta({
       description:
-        'Values for the chart. Plans and the history show them, so refer to an existing Secret for passwords.',
-      byDefault: 'none',
-      examples: [{ replicaCount: 2 }],
+        'The chart repository or the registry, without the name of the chart. It must need no login.',
+      wanted: 'a URL',
+      format: 'https:// or oci:// and a host, without a password',
+      examples: ['oci://ghcr.io/stefanprodan/charts'],
     }),
-  })
-  .meta({ description: 'A Helm chart.' });
+  chart: z
+    .string()
+    .regex(NAME)
+    .exactOptional()
+    .meta({
+      description: 'The name of the chart in the repository.',
+      byDefault: 'the name of the release',
+      ...LABEL,
+      examples: ['podinfo'],
+    }),
+  version: z
+    .string()
+    .regex(CHART_VERSION)
+    .meta({ description: 'The version of the chart.', ...VERSION }),
+  namespace: z
+    .string()
+    .regex(NAME)
+    .exactOptional()
+    .meta({
+      description: 'The namespace of the release. Landfall creates it if necessary.',
+      byDefault: 'the name of the release',
+      ...LABEL,
+      examples: ['shop'],
+    }),
+  values: values.meta({
+    description:
+      'Values for the chart. Plans and the history show them, so refer to an existing Secret for passwords.',
+    byDefault: 'none',
+    examples: [{ replicaCount: 2 }],
+  }),
+})).meta({ description: 'A Helm chart.' });
 
 /** The section `platform`. */
-export const platform = z.strictObject({
+export const platform = section(() => ({
   managedBy: z
     .enum(MANAGERS)
     .exactOptional()
@@ -256,4 +256,4 @@ export const platform = z.strictObject({
       wanted: 'a list of at most 1000 paths',
       examples: [['apps']],
     }),
-});
+}));

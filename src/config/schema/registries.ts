@@ -1,13 +1,14 @@
 import * as z from 'zod';
 import { PATH, REGISTRY, REGISTRY_USER, VARIABLE } from './format.ts';
 import { PATH_WORDS } from './nodes.ts';
+import { section } from './section.ts';
 
 const place = {
   wanted: 'a registry',
   format: 'a lower-case name or an address, with an optional port and path; no https:// and no tag',
 };
 
-const mirror = z.strictObject({
+const mirror = section(() => ({
   of: z
     .string()
     .regex(REGISTRY)
@@ -32,9 +33,9 @@ const mirror = z.strictObject({
       why: 'Anyone between the host and the mirror could then replace images, and containers run as root. If your own CA signed the certificate, add the CA to `trust` instead.',
       examples: [false],
     }),
-});
+}));
 
-const login = z.strictObject({
+const login = section(() => ({
   at: z
     .string()
     .regex(REGISTRY)
@@ -74,10 +75,10 @@ const login = z.strictObject({
       format: 'letters, digits and `_`, not beginning with a digit',
       examples: ['MIRROR_PASSWORD'],
     }),
-});
+}));
 
 /** The section `registries`: mirrors and logins for container images. */
-export const registries = z.strictObject({
+export const registries = section(() => ({
   mirrors: z
     .array(mirror)
     .max(100)
@@ -101,4 +102,4 @@ export const registries = z.strictObject({
       wanted: 'a list of at most 100 logins',
       examples: [[{ at: 'mirror.example.com', user: 'puller', passwordFile: '~/.secrets/mirror' }]],
     }),
-});
+}));

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { CEPH_SIZES, DEFAULT_VOLUME_FOLDER, STORAGE_ENGINES } from '../../model/storage.ts';
+import { section } from './section.ts';
 
 const DISK = '/dev/disk/by-id/nvme-EXAMPLE_S4EWNX0R1234';
 
@@ -20,7 +21,7 @@ const disks = z
   .meta({ description: 'The disks of one node.', wanted: 'a list of 1 to 128 disks', examples: [[DISK]] });
 
 /** The section `platform.storage`. */
-export const storage = z.strictObject({
+export const storage = section(() => ({
   engine: z.enum(STORAGE_ENGINES).meta({
     description:
       'With `rook-ceph`, three nodes have a copy of each volume. With `local`, a volume is on one node, and is lost with it.',
@@ -68,4 +69,4 @@ export const storage = z.strictObject({
       format: 'letters, digits, dots, hyphens and underscores',
       examples: ['vg0'],
     }),
-});
+}));

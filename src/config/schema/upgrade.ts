@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { DEFAULT_UPGRADE_POLICY, EMPTY_DIR_POLICIES, IGNORABLE_CHECKS } from '../../model/upgrade-policy.ts';
+import { section } from './section.ts';
 
 const workload = z
   .string()
@@ -12,7 +13,7 @@ const workload = z
   });
 
 /** The section `upgrade`. */
-export const upgrade = z.strictObject({
+export const upgrade = section(() => ({
   workersAtOnce: z
     .int()
     .min(1)
@@ -72,4 +73,4 @@ export const upgrade = z.strictObject({
       byDefault: 'none',
       examples: [['add-ons']],
     }),
-});
+}));

@@ -141,7 +141,7 @@ function readBytes(file: string): Buffer {
 function readUpTo(descriptor: number, file: string): Buffer {
   const pieces: Buffer[] = [];
   for (let total = 0; total <= LARGEST; ) {
-    const piece = Buffer.alloc(256 * 1024);
+    const piece = Buffer.allocUnsafe(64 * 1024);
     const count = readSync(descriptor, piece);
     if (count === 0) return Buffer.concat(pieces);
     pieces.push(piece.subarray(0, count));

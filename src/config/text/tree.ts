@@ -137,6 +137,8 @@ function toScalar(node: Scalar, at: Span): Tree {
  */
 function readAsYaml11(plain: string, value: unknown): string | undefined {
   if (!/^([-+.]?\d|(y|n|yes|no|on|off)$)/i.test(plain)) return undefined;
+  // Both versions agree on ordinary whole numbers and on IP addresses. A file has many of them, and each parse takes time.
+  if (/^([1-9]\d*|\d+(\.\d+){3}(\/\d+)?)$/.test(plain)) return undefined;
   const other: unknown = parse(plain, { version: '1.1', logLevel: 'silent' });
   if (Object.is(other, value)) return undefined;
   if (other instanceof Date) return 'a date';

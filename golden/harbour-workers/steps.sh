@@ -1144,20 +1144,36 @@ want_1='all ready'
 # ── network/dns-spread: Spread CoreDNS over several nodes
 # Both pods of CoreDNS started on the first node, when there was no other. If that node fails, no pod can resolve names. Kubernetes never moves a running pod, so Landfall deletes one, and its replacement starts on another node.
 read_1() {
-probe dns_places | awk -F '|' '
-  $1 == "node" && ($3 == "" || $3 == "node-role.kubernetes.io/control-plane") { nodes++ }
+probe dns_places | awk -F '|' -v passing='node[.]kubernetes[.]io/(not-ready|unreachable)|node[.]cilium[.]io/agent-not-ready' '
+  $1 == "node" {
+    taints = $3; gsub("node-role[.]kubernetes[.]io/control-plane", "", taints)
+    if (taints !~ /[^ ]/) now++
+    else { gsub(passing, "", taints); if ($4 == "True" && taints !~ /[^ ]/) soon++ } }
   $1 == "pod" && $3 == "" { pods++; ready += $4 == "True"; if ($2 != "" && !($2 in seen)) { seen[$2] = 1; places++; last = $2 } }
   $1 == "answered" { whole = 1 }
   END {
     if (!whole) print "the API server does not answer"
     else if (ready < pods) print ready + 0 " of " pods " ready"
-    else if (pods > 1 && nodes > 1 && places < 2) print "all on " last
+    else if (pods > 1 && now + soon > 1 && places < 2) print "all on " last
     else print "spread as far as it can be"
   }'
 }
 want_1='spread as far as it can be'
 again_1='no answer in time|context deadline exceeded|Client\.Timeout|TLS handshake timeout|i/o timeout|connection reset by peer|client connection lost|when reading response body|Unable to connect to the server: .*(EOF|GOAWAY)|was refused - did you specify|\[-\][a-z0-9/-]+ failed: reason withheld|etcdserver: (request timed out|leader changed)|Error from server \((Timeout|TooManyRequests|ServiceUnavailable)\)|currently unable to handle the request'
 make_1() {
+# The new pod must find another node at once, or it starts on the same one.
+tries=0
+while timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl get nodes -o jsonpath='{range .items[*]}node|{.metadata.name}|{.spec.taints[*].key}|{.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}' | awk -F '|' -v passing='node[.]kubernetes[.]io/(not-ready|unreachable)|node[.]cilium[.]io/agent-not-ready' '
+  $1 == "node" {
+    taints = $3; gsub("node-role[.]kubernetes[.]io/control-plane", "", taints)
+    if (taints !~ /[^ ]/) now++
+    else { gsub(passing, "", taints); if ($4 == "True" && taints !~ /[^ ]/) soon++ } }
+  END { exit !(now < 2 && soon) }'
+do
+  tries=$((tries + 1))
+  if [ "$tries" -gt 60 ]; then echo 'the new node is Ready, but its taints still keep pods away' >&2; exit 1; fi
+  sleep 1
+done
 one=$(timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system get pods -l k8s-app=kube-dns --field-selector status.phase=Running -o 'jsonpath={.items[0].metadata.name}')
 timeout 30 kubectl --kubeconfig=/etc/kubernetes/admin.conf --server=https://10.0.0.11:6443 --request-timeout=5s --cache-dir=/run/landfall-kubectl -n kube-system delete pod "$one" --wait=false
 }

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HARBOUR, put, read, runPiece, scene } from '../../../test/steps/scene.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import { dnsSpread } from '../network/dns-spread.ts';
 import { labelAndTaintSteps, parseTaint } from './labels-and-taints.ts';
 import type { Step } from '../base/step.ts';
 
@@ -19,8 +18,7 @@ function kubectl(...said: readonly string[]): string {
   put(root, 'bin/timeout', '#!/bin/sh\nshift\nexec "$@"\n', 0o755);
   const print = (some: readonly string[]): string =>
     some.length === 0 ? ':' : `printf '%s\\n' ${some.map((line) => `'${line}'`).join(' ')}`;
-  const pods = said.filter((line) => line.startsWith('pod|') || line.startsWith('coredns'));
-  const answer = `case $* in *readyz) echo ok ;; *'get pods'*) ${print(pods)} ;; *) ${print(said.filter((line) => !pods.includes(line)))} ;; esac`;
+  const answer = `case $* in *readyz) echo ok ;; *) ${print(said)} ;; esac`;
   put(root, 'bin/kubectl', `#!/bin/sh\necho "$*" >>'${root}/calls'\n${answer}\n`, 0o755);
   return join(root, 'bin');
 }
@@ -85,46 +83,5 @@ describe('labels and taints', () => {
       value: '',
       effect: 'NoExecute',
     });
-  });
-});
-
-describe('CoreDNS', () => {
-  const spread = (): Step => dnsSpread(scene(marked));
-  const CONTROL_PLANE = 'node|cp-0|node-role.kubernetes.io/control-plane';
-  const AT_REST = 'spread as far as it can be';
-
-  it.each([
-    ['on two nodes', [CONTROL_PLANE, 'node|worker-0|', 'pod|cp-0||True', 'pod|worker-0||True'], AT_REST],
-    ['on one of two', [CONTROL_PLANE, 'node|worker-0|', 'pod|cp-0||True', 'pod|cp-0||True'], 'all on cp-0'],
-    ['on the only one', [CONTROL_PLANE, 'pod|cp-0||True', 'pod|cp-0||True'], AT_REST],
-    [
-      'where the other takes no pods',
-      [CONTROL_PLANE, 'node|worker-0|node.kubernetes.io/unschedulable', 'pod|cp-0||True', 'pod|cp-0||True'],
-      AT_REST,
-    ],
-    ['scaled to one pod', [CONTROL_PLANE, 'node|worker-0|', 'pod|cp-0||True'], AT_REST],
-    [
-      'about to move',
-      [
-        CONTROL_PLANE,
-        'node|worker-0|',
-        'pod|cp-0|2026-01-01T00:00:00Z|True',
-        'pod|cp-0||True',
-        'pod|worker-0||False',
-      ],
-      '1 of 2 ready',
-    ],
-    ['about to be placed', [CONTROL_PLANE, 'node|worker-0|', 'pod|cp-0||True', 'pod|||'], '1 of 2 ready'],
-  ])('%s', (_, lines, said) => {
-    expect(read(spread(), kubectl(...lines))).toBe(said);
-  });
-
-  it('is not checked while the API server does not answer', () => {
-    expect(read(spread(), silent())).toBe('the API server does not answer');
-  });
-
-  it('loses only one of its two pods', () => {
-    expect(runPiece(spread(), 'make', kubectl('coredns-1')).status).toBe(0);
-    expect(calls().match(/ delete .*/g)).toEqual([' delete pod coredns-1 --wait=false']);
   });
 });

@@ -40,3 +40,17 @@ test.runIf(process.platform === 'linux')('returns for a path where no folder can
   });
   expect(ended).toMatchObject({ status: 0, stdout: 'ENOENT /proc/landfall\n', stderr: '' });
 });
+
+test('two processes can create the same parents at the same moment', async () => {
+  // Both use a new parent in each millisecond.
+  const source = `
+    import { makeFolder } from ${JSON.stringify(new URL('./folder.ts', import.meta.url).href)};
+    const end = Date.now() + 700;
+    for (let last = 0, now = 0; now < end; now = Date.now())
+      if (now > last) makeFolder(process.argv[1] + '/' + (last = now) + '/a/b/' + process.pid);
+  `;
+  const create = () =>
+    runLocal([process.execPath, '--import', 'tsx', '--input-type=module', '-e', source, dir]);
+  for (const ended of await Promise.all([create(), create()]))
+    expect(ended).toMatchObject({ status: 0, stderr: '' });
+});

@@ -43,7 +43,6 @@ const SCHEMA = './node_modules/landfall/schema/cluster.json';
  */
 export function initialText(initial: Initial): string {
   const { network = {}, ssh = {}, remarks = {} } = initial;
-  const defaults = NETWORK_DEFAULTS;
   const line = (written: string | number | undefined, key: string, fallback: string | number) =>
     written === undefined ? `#  ${key}: ${fallback}` : `  ${key}: ${value(written)}`;
   const head = (key: string, written: boolean) => (written ? `${key}:` : `#${key}:`);
@@ -69,15 +68,15 @@ ${line(initial.endpoint, 'address', `${endpointName(initial.name)}:6443`)}
 # You cannot change these settings later. pods and services must not contain addresses that the nodes connect to.
 ${head('network', hasNetwork)}
 # calico, cilium, flannel (the smallest), or none to install your own. NetworkPolicies work with all three.
-${line(network.plugin, 'plugin', defaults.plugin)}
+${line(network.plugin, 'plugin', NETWORK_DEFAULTS.plugin)}
 # You can also set encapsulation (vxlan, cross-subnet, none), mtu, and with cilium kubeProxy: replace. By default,
 # Landfall chooses encapsulation and mtu for your hosts, and records them in landfall.lock.
-${comment([...(remarks.pods ?? []), roomForPods(network.pods ?? defaults.pods)])}
-${line(network.pods, 'pods', defaults.pods)}
-${comment([...(remarks.services ?? []), roomForServices(network.services ?? defaults.services)])}
-${line(network.services, 'services', defaults.services)}
+${comment([...(remarks.pods ?? []), roomForPods(network.pods ?? NETWORK_DEFAULTS.pods)])}
+${line(network.pods, 'pods', NETWORK_DEFAULTS.pods)}
+${comment([...(remarks.services ?? []), roomForServices(network.services ?? NETWORK_DEFAULTS.services)])}
+${line(network.services, 'services', NETWORK_DEFAULTS.services)}
 # Many charts expect this name.
-#  domain: ${defaults.domain}
+#  domain: ${NETWORK_DEFAULTS.domain}
 
 # cri-o is made for Kubernetes and has a release for each minor version. Most clusters use containerd.
 #runtime: cri-o

@@ -99,7 +99,7 @@ export const securitySections = {
       .meta({
         description:
           'Whether Landfall makes keys, kubeconfigs, manifests and the configuration of kubelet readable only by root (`strict`).',
-        why: 'Files that were copied by hand are often readable by all users of the host.',
+        why: 'A copy of such a file often has looser permissions, so every user of the host can read it.',
         byDefault: defaultOf('secrets', 'fileModes'),
         examples: ['strict', 'keep'],
       }),

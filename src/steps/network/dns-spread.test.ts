@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { put, read, runPiece, scene } from '../../../test/steps/scene.ts';
+import { put, read, runPiece, scene, standIn } from '../../../test/steps/scene.ts';
 import { dnsSpread } from './dns-spread.ts';
 
 let root = '';
@@ -18,9 +18,8 @@ function kubectl(lines: readonly string[], first = ':'): string {
   put(root, 'nodes', text(lines.filter(isNode)));
   put(root, 'pods', text(lines.filter((line) => !isNode(line))));
   const answer = `case $* in *readyz) echo ok ;; *'get pods'*) cat pods ;; *'get nodes'*) cat nodes ;; esac`;
-  put(root, 'bin/kubectl', `#!/bin/sh\n${first}\ncd '${root}'\necho "$*" >>calls\n${answer}\n`, 0o755);
-  put(root, 'bin/timeout', '#!/bin/sh\nshift\nexec "$@"\n', 0o755);
-  return join(root, 'bin');
+  standIn(root, 'timeout', 'shift; exec "$@"');
+  return standIn(root, 'kubectl', `${first}\ncd '${root}'\necho "$*" >>calls\n${answer}`);
 }
 const calls = (): string => readFileSync(join(root, 'calls'), 'utf8');
 const spread = dnsSpread(scene());
@@ -82,11 +81,10 @@ describe('CoreDNS', () => {
 
   it('keeps its pods until a new node accepts one', () => {
     const path = kubectl([CONTROL_PLANE, NEW, 'coredns-1']);
-    put(
+    standIn(
       root,
-      'bin/sleep',
-      `#!/bin/sh\necho slept >>'${root}/calls'\nsed -i 's/|node.kubernetes.*|/||/' '${root}/nodes'\n`,
-      0o755,
+      'sleep',
+      `echo slept >>'${root}/calls'\nsed -i 's/|node.kubernetes.*|/||/' '${root}/nodes'`,
     );
     expect(runPiece(spread, 'make', path).status).toBe(0);
     expect(calls().match(/slept|delete/g)).toEqual(['slept', 'delete']);
@@ -94,7 +92,7 @@ describe('CoreDNS', () => {
 
   it('keeps its pods if the new node never accepts one', () => {
     const path = kubectl([CONTROL_PLANE, NEW, 'coredns-1']);
-    put(root, 'bin/sleep', '#!/bin/sh\n', 0o755);
+    standIn(root, 'sleep', ':');
     expect(runPiece(spread, 'make', path).status).toBe(1);
     expect(calls()).not.toContain('delete');
   });
